@@ -242,6 +242,25 @@ TEST(CaRotationTest, WaitsForADeadMemberUntilItReturnsOrIsRemoved) {
   }
 }
 
+// A change of leader can undo a removal that is not committed. If the rotation had gone on without the node,
+// the node would be a member again, but would not trust the CA that the others use by then.
+TEST(CaRotationTest, WaitsForAMemberUntilItsRemovalIsCommitted) {
+  RotatingCluster cluster;
+  ASSERT_TRUE(cluster.tasks[1]->start());
+  cluster.fake.kill(3);
+  cluster.fake.edit_status([](node::NodeStatus& status) {
+    status.nodes.pop_back();
+    status.is_changing_membership = true;
+  });
+  cluster.run();
+  EXPECT_EQ(cluster.record().phase, RotationPhase::distributing);
+
+  cluster.fake.edit_status({});
+  cluster.fake.revive(3);
+  cluster.run();
+  cluster.expect_finished();
+}
+
 TEST(CaRotationTest, PausesJoinsAfterAnOfferByTheMachinesOwnClock) {
   RotatingCluster cluster;
   const std::int64_t before_s = std::time(nullptr);

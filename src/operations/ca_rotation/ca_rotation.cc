@@ -215,8 +215,10 @@ base::Result<void> CaRotation::advance(RotationRecord rotation) {
     rotation.done.insert(status.self);
     return store_progress(cluster_, rotation);
   }
-  // Only the leader begins the next phase, because only it is sure to know the newest list of members.
-  if (status.is_leader && awaited_members(rotation, rotation_members(status)).empty()) {
+  // Only the leader begins the next phase, because only it is sure to know the newest list of members. It
+  // waits until that list is committed, because a change of leader could still undo the removal of a member.
+  if (status.is_leader && !status.is_changing_membership &&
+      awaited_members(rotation, rotation_members(status)).empty()) {
     return begin_next_phase(std::move(rotation));
   }
   return {};
