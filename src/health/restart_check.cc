@@ -76,9 +76,9 @@ void check_majority_without_self(const RestartSituation& situation, std::size_t 
   }
 }
 
-// Adds an obstacle while a node is joining or the membership is changing. A voter that joins or leaves
-// changes the size of the majority, possibly while this node is down.
-void check_membership(const RestartSituation& situation, std::size_t voters, Obstacles& obstacles) {
+// Adds an obstacle for each node that is joining. Its promotion changes the size of the majority, possibly
+// while this node is down.
+void check_joining_nodes(const RestartSituation& situation, std::size_t voters, Obstacles& obstacles) {
   const auto is_running_learner = [](const NodeObservation& node) {
     return !node.is_voter && responds(node);
   };
@@ -88,9 +88,6 @@ void check_membership(const RestartSituation& situation, std::size_t voters, Obs
     if (can_promote && is_running_learner(peer)) {
       obstacles.push_back(fmt::format("node {} is joining and is not a voter yet", peer.id));
     }
-  }
-  if (situation.is_changing_membership) {
-    obstacles.emplace_back("a change of membership is in progress");
   }
 }
 
@@ -144,7 +141,11 @@ RestartVerdict check_restart(const RestartSituation& situation) {
   verdict.interrupts_chat = self->is_voter && voters <= 2;
   if (self->is_voter) {
     check_majority_without_self(situation, voters, verdict.obstacles);
-    check_membership(situation, voters, verdict.obstacles);
+    check_joining_nodes(situation, voters, verdict.obstacles);
+  }
+  // A learner must wait too, because the change may be its own promotion or demotion.
+  if (situation.is_changing_membership) {
+    verdict.obstacles.emplace_back("a change of membership is in progress");
   }
   if (situation.is_leader && !verdict.interrupts_chat && verdict.obstacles.empty()) {
     check_catch_up(situation, verdict.obstacles);

@@ -73,6 +73,20 @@ TEST_F(HealthChecksTest, AStuckRotationIsReportedAndNoLongerPreventsARestart) {
   EXPECT_FALSE(find("ca-rotation"));
 }
 
+TEST_F(HealthChecksTest, ALearnerThatIsPromotedDuringTheCheckMayNotRestart) {
+  std::atomic<bool> is_promoted = false;
+  cluster_.edit_status(
+      [&is_promoted](node::NodeStatus& status) { status.nodes.front().is_voter = is_promoted; });
+  EXPECT_TRUE(checks_.front().check_restart().may_restart());
+  cluster_.on_ask([&is_promoted](base::NodeId, base::NodeId, std::string_view) {
+    is_promoted = true;
+    return true;
+  });
+  const v1::CheckRestartResponse response = checks_.front().check_restart();
+  ASSERT_EQ(response.obstacles_size(), 1);
+  EXPECT_EQ(response.obstacles(0), "a change of membership is in progress");
+}
+
 TEST_F(HealthChecksTest, ACommandNamesTheDataFolder) {
   backups_ = BackupStatus{.location = "s3://b", .interval_s = 60};
   cluster_.restore();
