@@ -59,7 +59,8 @@ export class ClusterReader {
 }
 
 // The result of loading a list. `isComplete` is true if all events after `position` were available and have
-// been applied to the list. Otherwise the list must be loaded again.
+// been applied to the list. Otherwise, or if the list has rejected the response, it is false and the list must
+// be loaded again.
 export interface LoadResult {
   readonly position: bigint;
   readonly isComplete: boolean;

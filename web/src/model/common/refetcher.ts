@@ -18,8 +18,9 @@ export interface Fetched<T> extends ResponseSource {
 export interface RefetcherContext<T> {
   readonly lifetime: AbortSignal;
   readonly load: () => Promise<Fetched<T>>;
-  // Returns whether to use a response. A rejected response is requested again. Data that events also update
-  // needs this check, because by default a response is compared only with the last one that was used.
+  // Returns whether to use a response. After a rejection, the data is loaded again. By default, a response is
+  // rejected only if it is older than the last one that was used. That is not enough if events also update the
+  // data, because a newer response could still undo an event.
   readonly accept?: (source: ResponseSource) => boolean;
   readonly onLoaded: (data: T, position: bigint) => void;
   readonly onFailed?: (error: CallError) => void;

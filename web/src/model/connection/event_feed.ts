@@ -350,8 +350,8 @@ export class EventFeed implements WatchHandler {
     // Ignore events while the lists are still loading. If the lists miss this event, the next forwarded
     // response reveals the gap.
     if (this.#position === undefined) return;
-    // This tab may have slept through a restore from a backup. A leader tab that was opened after the restore
-    // forwards no resync, so only its heartbeats reveal the new cluster.
+    // The cluster may have been restored from a backup while the browser had suspended this tab. A leader tab
+    // that was opened after the restore has no resync to forward, so compare the cluster id in its heartbeats.
     const { event } = response;
     const clusterId = event.case === 'heartbeat' ? event.value.asOf?.clusterId : undefined;
     const isNewCluster = !!clusterId && clusterId !== this.#clusterId;

@@ -1,8 +1,11 @@
 // Decides whether a response may replace a list that is loaded from any node and then updated by events.
 //
-// Invariant: an accepted response, together with the buffered events after it, includes every change that the
-// list already shows. The guard accepts every complete response from an up-to-date node, so a list that is
-// reloaded after each rejection cannot stay outdated.
+// The guard always accepts the first response, and a response from a different cluster than the last one. It
+// accepts any other response only if that response, together with the buffered events after it, includes every
+// change that the list already shows.
+//
+// A response is "complete" if the list can compute the effect of all later events on it. The guard accepts every
+// complete response from an up-to-date node, so a list that is reloaded after each rejection cannot stay outdated.
 import type { WatchResponse } from '../../gen/parley/v1/api_pb';
 import type { LoadResult, ResponseSource } from '../common/cluster_reader';
 import type { EventHistory } from './event_feed';
@@ -10,7 +13,8 @@ import type { EventHistory } from './event_feed';
 export class RollbackGuard {
   #clusterId: string | undefined; // The cluster whose log the positions below refer to.
   #loadedAt = 0n; // The position of the last accepted response.
-  #currentTo = 0n; // The list was loaded at this position, or has received all events up to it.
+  // Starts at `#loadedAt` and advances with each event, but stops at a gap in the events.
+  #currentTo = 0n;
   // The highest position of any accepted response or confirmed write. It may be ahead of the feed.
   #highestPosition = 0n;
 
@@ -44,7 +48,8 @@ export class RollbackGuard {
     if (position > this.#highestPosition) this.#highestPosition = position;
   }
 
-  // Whether the last accepted response already includes the event. This happens when the stream lags.
+  // Whether the last accepted response already includes the event's effect. This happens when the stream lags
+  // behind the node that served the response.
   isLate({ position }: WatchResponse): boolean {
     return position <= this.#loadedAt;
   }
@@ -56,8 +61,8 @@ export class RollbackGuard {
 
   #isRollback(position: bigint, isComplete: boolean): boolean {
     if (this.hasUndeliveredChangesAfter(position)) return true;
-    // An incomplete response is still an improvement if it fills part of a gap in the events, unless it would
-    // undo an event that is no longer buffered.
+    // An incomplete response from after `#currentTo` has changes that the list has missed. It is therefore
+    // accepted, unless it would undo an event that is no longer buffered.
     return !isComplete && (position <= this.#currentTo || this.feed.hasDiscardedSince(position));
   }
 }

@@ -39,7 +39,7 @@ export interface ConversationsContext {
   readonly store: Store;
   readonly account: bigint;
   readonly feed: EventHistory;
-  // Called when a loaded page has missed events, so that the list must be reloaded.
+  // Called when a page from `loadMore` may be outdated, so that the list must be reloaded.
   readonly onIncomplete: () => void;
   readonly unread: () => ReadonlyMap<bigint, number>;
   readonly entries: () => readonly OutboxEntry[];

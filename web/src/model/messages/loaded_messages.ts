@@ -24,8 +24,8 @@ export class LoadedMessages {
     () => this.#joinsInRange(),
     ({ position }) => position,
   );
-  // The lowest log position of the pages that were loaded in or after the last reload. Those pages reflect
-  // every message up to this position.
+  // The lowest log position of the pages that were loaded in or after the last reload. If a message up to this
+  // position is missing, it has been deleted or is older than the loaded messages.
   lowestPagePosition = 0n;
   readonly #joins = signal<ReadonlyMap<bigint, JoinNotice>>(new Map());
 
@@ -43,7 +43,8 @@ export class LoadedMessages {
     const { event, position } = response;
     switch (event.case) {
       case 'message':
-        // An event from a lagging stream could bring back a message that has since been deleted.
+        // Skip a message that was sent before the pages were read. If the stream lags, its event could bring back
+        // a message that has since been deleted.
         if (position > this.lowestPagePosition) this.add(event.value);
         // Update the thread's summary here and not in `add`. Replies must be counted in log order, and the
         // response to a send can arrive before the event of an earlier reply.

@@ -70,7 +70,7 @@ export class MessageLoader {
   // be older, and events do not change this value. It is undefined until the first load is complete.
   #highestPagePosition: bigint | undefined;
   #clusterId: string | undefined; // The cluster whose log `highestPagePosition` refers to.
-  // True if events were missed, so that only a reload can bring the messages up to date.
+  // True if another reload is needed, because events were missed or a reload was rejected or superseded.
   #isBehind = false;
   #isCatchingUp = false;
   #cached: CachedList<typeof ListMessagesResponseSchema> | undefined;
@@ -287,8 +287,9 @@ export class MessageLoader {
   }
 
   // Whether using a response from position `asOf` could undo a change from a loaded page or an applied event.
-  // A response is accepted if the buffered events can bring it as far as the loaded pages, so the loader never
-  // keeps rejecting an up-to-date node. The positions of a restored cluster cannot be compared with the old ones.
+  // If all events after `asOf` are buffered, the response is rejected only while a newer page is ahead of the
+  // feed. So a retry at an up-to-date node succeeds. A response from a different cluster, such as a restored
+  // one, is always accepted, because the positions of two clusters cannot be compared.
   #isRollback(asOf: bigint, clusterId: string): boolean {
     const { feed } = this.context;
     const highest = this.#highestPagePosition;

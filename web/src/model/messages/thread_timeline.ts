@@ -30,7 +30,8 @@ interface ThreadState {
   readonly readUpTo: bigint;
 }
 
-// The source of a state that has no log position. Such a state is always used, and is never outdated.
+// Stands in for the cluster and log position of a preview's state, or of a state whose first message was not
+// found. With these values, the state is always accepted and never counts as outdated.
 const kNoSource: ResponseSource = { clusterId: '', position: kMaxPosition };
 
 function withEvent(first: Message, { event }: WatchResponse): Message | undefined {
@@ -68,8 +69,8 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     super.close();
   }
 
-  // Reloads the thread's state from `position` or later. Called by AccountModel.reload(), because a restore
-  // from a backup may have moved the log position back.
+  // Reloads the thread's state from `position` or later. Called by AccountModel.reload(). After a restore from a
+  // backup, the refetcher would otherwise keep waiting for a higher position from the old cluster's log.
   restart(position: bigint): void {
     void this.#refetcher.restart(position);
   }
