@@ -205,6 +205,14 @@ TEST_F(BackupTaskTest, RestoredClusterIsSilentUntilConfirmedAndThenContinuesTheB
   EXPECT_TRUE(backup_repository::restore_fake_chat(nodes.access()) == nodes.chat);
 }
 
+TEST_F(BackupTaskTest, LaggingNodeAcceptsARequestRightAfterTheRestoreWasConfirmed) {
+  cluster.restore();
+  nodes.start_all();
+  cluster.freeze_stale_reads(2);
+  ASSERT_EQ(RestoreGuard(cluster.node(2)).confirm(), true);
+  EXPECT_TRUE(nodes.tasks[2]->request_backup());
+}
+
 TEST_F(BackupTaskTest, WithAFolderOnEachMachineOneNodeKeepsTheBackupsAndTheStatusNamesAllFolders) {
   for (const std::uint32_t id : {1U, 2U, 3U}) {
     nodes.settings.repository.location = folder.path() + "/" + std::to_string(id);

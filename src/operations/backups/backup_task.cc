@@ -96,7 +96,7 @@ class BackupTask::Scheduler {
           base::Code::failed_precondition, "NO_BACKUP_LOCATION",
           "This node has no place for backups. Set backup-to in its settings, and restart the node."));
     }
-    const auto is_rehearsal = RestoreGuard(cluster_).is_rehearsal();
+    const auto is_rehearsal = RestoreGuard(cluster_).is_rehearsal(node::ReadMode::linearizable);
     if (!is_rehearsal || *is_rehearsal) {
       return std::unexpected(!is_rehearsal
                                  ? is_rehearsal.error()

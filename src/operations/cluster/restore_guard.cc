@@ -4,8 +4,8 @@
 
 namespace parley::operations {
 
-base::Result<bool> RestoreGuard::is_rehearsal() const {
-  const auto mark = cluster_.read(chat::kRehearsalRecord, node::ReadMode::stale);
+base::Result<bool> RestoreGuard::is_rehearsal(node::ReadMode mode) const {
+  const auto mark = cluster_.read(chat::kRehearsalRecord, mode);
   if (!mark) {
     return std::unexpected(mark.error());
   }

@@ -24,10 +24,9 @@ class RestoreGuard {
  public:
   explicit RestoreGuard(ClusterAccess& cluster) : cluster_(cluster) {}
 
-  // Returns true if the cluster is a rehearsal. It reads only this node's state, so it is cheap and needs no
-  // leader. The result may stay true for a moment after the operator has confirmed the restore at another
-  // node, but is never false for a rehearsal.
-  [[nodiscard]] base::Result<bool> is_rehearsal() const;
+  // Returns true if the cluster is a rehearsal. A stale read is cheap and needs no leader. Its result may
+  // stay true for a moment after the operator has confirmed the restore, but is never false for a rehearsal.
+  [[nodiscard]] base::Result<bool> is_rehearsal(node::ReadMode mode = node::ReadMode::stale) const;
   // Returns whether a task may send outgoing requests, and write or delete backups. The result is false for a
   // rehearsal, and also while this node cannot read its state.
   [[nodiscard]] bool may_act() const { return !is_rehearsal().value_or(true); }
