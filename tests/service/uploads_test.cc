@@ -20,17 +20,15 @@ class Uploads : public RoomFixture {
   const std::uint64_t file_ = call<v1::CreateFileResponse>(ann_, "name: 'a.txt' size_bytes: 3").file_id();
 };
 
-TEST_F(Uploads, StoresChunkOnceIfVotersAreUnchanged) {
+TEST_F(Uploads, StoresChunkOnceIfMembershipIsUnchanged) {
   EXPECT_EQ(entries_for_chunk(), 2U) << "one entry records the hash, and one marks the chunk as stored";
 }
 
-// A follower gets the results of its writes from the leader, however far behind its own log is. This node
-// learns of a new voter only when a read barrier makes it catch up.
-TEST_F(Uploads, LaggingNodeStoresChunkAgainOnTheNewVoters) {
+// A follower receives the results of its writes from the leader, however far behind its own log is. This node
+// learns of a change of membership only through a read barrier.
+TEST_F(Uploads, LaggingNodeStoresChunkAgainAfterAChangeOfMembership) {
   api_.node.adjust_status([this, reads_before = api_.node.linearizable_reads()](node::NodeStatus& status) {
-    if (api_.node.linearizable_reads() > reads_before) {
-      status.nodes.push_back({.id = base::NodeId(2), .is_voter = true});
-    }
+    status.configuration_changes = api_.node.linearizable_reads() > reads_before ? 1 : 0;
   });
   EXPECT_EQ(entries_for_chunk(), 3U) << "the chunk is stored and marked as stored a second time";
 }

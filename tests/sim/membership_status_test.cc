@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/files/blob_membership.h"
+#include "sim/cluster/file_checker.h"
 #include "sim/cluster/simulated_cluster.h"
 
 namespace parley::sim {
@@ -47,6 +47,7 @@ TEST(MembershipStatus, ListsVotersThroughoutTheirDemotion) {
   followers[0]->crash(CrashKind::killed);
   followers[1]->crash(CrashKind::killed);
 
+  const std::uint64_t changes_before = leader->status().configuration_changes;
   std::set<base::NodeId> reported_during_change;
   cluster.observe_status([&](const SimulatedNode& node) {
     const ReportedRoles roles = reported_roles(node);
@@ -59,6 +60,8 @@ TEST(MembershipStatus, ListsVotersThroughoutTheirDemotion) {
       [&] { return reported_roles(*leader).learners == failed && !leader->status().is_changing_membership; },
       kMembershipStepTimeout));
   EXPECT_EQ(reported_during_change.size(), 3U);
+  EXPECT_EQ(leader->status().configuration_changes, changes_before + 2)
+      << "the leader enters the joint configuration and leaves it";
 }
 
 // A new node replays the log, and so passes through the cluster's former configurations. Those may lack a
@@ -96,8 +99,8 @@ TEST(MembershipStatus, ShowsAMembershipChangeBeforeAReadSeesIt) {
   const auto check_status = [&](const auto& result, const node::AsOf& as_of) {
     is_reading = false;
     if (result) {
-      const node::Voters voters = node::voters_of(follower.status());
-      EXPECT_TRUE(cluster.log_checker.had_voters_since(raft::Index(as_of.position.value()), voters))
+      const Voters voters = voters_of(follower.status());
+      EXPECT_TRUE(cluster.log_checker.were_voters_at_or_after(raft::Index(as_of.position.value()), voters))
           << "at position " << as_of.position.value();
       most_voters_seen = std::max(most_voters_seen, voters.size());
     }

@@ -161,7 +161,7 @@ struct NodeStatus {
   bool writable = false;
   // Kinds of chat commands are numbered in the order in which they were introduced. This is the highest
   // number that every member has reported to support. A newer command in the log would stop the members that
-  // do not support it.
+  // do not support it. The value is 0 while this node is not in its own configuration.
   std::uint32_t newest_common_command = 0;
   // Like `newest_common_command`, the highest command number that all members support, but ignores members
   // that have sent no Hello since this node started.
@@ -188,6 +188,9 @@ struct NodeStatus {
   bool is_promotion_pending = false;
   bool is_changing_membership = false;  // The newest configuration is joint, or not known to be committed.
   bool is_sending_snapshot = false;     // This node is making a snapshot, or a peer has lately requested one.
+  // How often the configuration in this status has changed since this node started. If two statuses have the
+  // same count, all statuses between them listed the same voters and learners.
+  std::uint64_t configuration_changes = 0;
 };
 
 // A call that this node forwards to the leader because its own state is unusable or the call is an admin

@@ -107,7 +107,7 @@ void CoreLoop::run_iteration(std::deque<CoreEvent> events, SteadyTime now) {
   process_log_output();
   // The status must show a change of membership before any later entry is applied, because an upload reads
   // the status to find out whether the voters have changed (rule 20).
-  status_reporter_.publish_if_members_changed(now_);
+  status_reporter_.publish_if_configuration_changed(now_);
   maybe_finish_bootstrap();
   apply_batcher_.maybe_submit(log_status_, now_);
   ports_.flush();

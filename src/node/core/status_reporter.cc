@@ -28,8 +28,8 @@ bool is_voter_in_every_quorum(const raft::Configuration& members, const raft::Me
 }
 
 // Returns the learners, and the voters that a joint configuration is demoting, sorted by id. The status must
-// list those voters, because its users treat a node that it does not list as removed.
-std::vector<raft::Member> present_and_next_learners(const raft::Configuration& members) {
+// list those voters, because code that reads the status treats an unlisted node as removed.
+std::vector<raft::Member> learners_and_demoted_voters(const raft::Configuration& members) {
   return raft::is_joint(members) ? raft::leave_joint(members).learners : members.learners;
 }
 
@@ -37,7 +37,11 @@ std::vector<raft::Member> present_and_next_learners(const raft::Configuration& m
 
 void StatusReporter::publish(SteadyTime now) {
   next_publish_ = now + kStatusPublishInterval;
-  published_members_ = sources_.log.core().configuration();
+  if (const auto& configuration = sources_.log.core().configuration();
+      configuration != published_configuration_) {
+    published_configuration_ = configuration;
+    ++configuration_changes_;
+  }
   ports_.publish_status(make_status(now), sources_.clock.wall_unix_ms(now, sources_.log_status.is_leader),
                         now);
 }
@@ -48,8 +52,8 @@ void StatusReporter::publish_if_due(SteadyTime now) {
   }
 }
 
-void StatusReporter::publish_if_members_changed(SteadyTime now) {
-  if (sources_.log.core().configuration() != published_members_) {
+void StatusReporter::publish_if_configuration_changed(SteadyTime now) {
+  if (sources_.log.core().configuration() != published_configuration_) {
     publish(now);
   }
 }
@@ -143,7 +147,7 @@ NodeStatus StatusReporter::make_status(SteadyTime now) const {
   for (const raft::Member& member : raft_status.configuration.voters) {
     status.nodes.push_back(member_status(member, true, raft_status, now));
   }
-  for (const raft::Member& member : present_and_next_learners(raft_status.configuration)) {
+  for (const raft::Member& member : learners_and_demoted_voters(raft_status.configuration)) {
     status.nodes.push_back(member_status(member, false, raft_status, now));
   }
   status.is_promotion_pending =
@@ -152,14 +156,15 @@ NodeStatus StatusReporter::make_status(SteadyTime now) const {
   status.is_changing_membership =
       !raft_status.configuration.outgoing_voters.empty() ||
       raft_status.configuration != sources_.log.core().configuration_at(raft_status.commit);
+  status.configuration_changes = configuration_changes_;
   status.is_sending_snapshot = sources_.snapshots.is_sending();
   status.writable = sources_.log_status.is_leader
                         ? sources_.log.status().can_commit
                         : raft_status.leader && sources_.peers.links().contains(raft_status.leader->id);
   status.are_disks_full = sources_.disk_quota.majority_level(sources_.log.core()) >= SpaceLevel::critical;
   status.writable = status.writable && !status.are_disks_full;
-  // A configuration without this node may be an old one, through which a joining node passes as it replays
-  // the log. It may lack members that run an older release, so no new format is allowed yet.
+  // A joining node replays old configurations, which may lack a member that runs an older release. So the
+  // value stays 0, which allows no new format, until the configuration lists this node.
   if (raft::is_member(raft_status.configuration, self_)) {
     status.newest_common_command =
         sources_.formats.newest_common_command(raft_status.configuration, self_, 0);

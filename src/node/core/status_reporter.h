@@ -4,6 +4,7 @@
 // Passive. Used only on the core thread.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "node/api/chat_node.h"
@@ -50,8 +51,8 @@ class StatusReporter {
   void publish(SteadyTime now);
   // Publishes the status if the last one is older than the regular interval.
   void publish_if_due(SteadyTime now);
-  // Publishes the status if the log's configuration has changed since the last one.
-  void publish_if_members_changed(SteadyTime now);
+  // Publishes the status if the log's configuration has changed since the status was last published.
+  void publish_if_configuration_changed(SteadyTime now);
 
  private:
   [[nodiscard]] NodeStatus make_status(SteadyTime now) const;
@@ -63,7 +64,8 @@ class StatusReporter {
   const raft::Member self_;
   CorePorts& ports_;
   SteadyTime next_publish_;
-  raft::Configuration published_members_;
+  raft::Configuration published_configuration_;
+  std::uint64_t configuration_changes_ = 0;
 };
 
 }  // namespace parley::node

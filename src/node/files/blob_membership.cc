@@ -40,16 +40,6 @@ blobs::Members blob_members_of(const NodeStatus& status) {
   return members;
 }
 
-Voters voters_of(const NodeStatus& status) {
-  Voters voters;
-  for (const MemberStatus& member : status.nodes) {
-    if (member.is_voter) {
-      voters[member.id] = member.incarnation;
-    }
-  }
-  return voters;
-}
-
 base::Result<void> check_files_survive(const blobs::ScrubReports& reports, const NodeStatus& status,
                                        base::NodeId leaving, NodeDeparture departure) {
   std::size_t complete = 0;

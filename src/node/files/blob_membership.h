@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 
 #include "base/error.h"
 #include "blobs/environment.h"
@@ -11,13 +10,6 @@
 namespace parley::node {
 
 [[nodiscard]] blobs::Members blob_members_of(const NodeStatus& status);
-
-// The set of voters, with which an upload detects a change of membership. The upload compares the voters from
-// before it stored a chunk with the voters after the log recorded the chunk as stored. If they differ, it
-// stores the chunk again, because the copies may be on only a minority of the new voters, and a new voter's
-// catch-up may have run before the log recorded the chunk.
-using Voters = std::map<base::NodeId, base::Incarnation>;
-[[nodiscard]] Voters voters_of(const NodeStatus& status);
 
 enum class NodeDeparture : std::uint8_t {
   removal,      // The cluster shrinks, so a majority of the remaining voters must have all blobs.

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "blobs/store.h"
-#include "node/files/blob_membership.h"
 #include "service/auth/state_format_gate.h"
 #include "service/handlers.h"
 #include "service/request_validation.h"
@@ -59,9 +58,8 @@ bool has_chunk_shape(const auto& request) {
          request.data().size() <= base::kChunkBytes;
 }
 
-// Calls `then` once this node has applied every write that has completed. A follower gets the results of its
-// writes from the leader, so its own log may be far behind them.
-void after_catching_up(const CallBasePtr& call, std::move_only_function<void()> then) {
+// Calls `then` once this node has applied every write that has been acknowledged so far, or fails the call.
+void after_read_barrier(const CallBasePtr& call, std::move_only_function<void()> then) {
   call->node().read(
       node::ReadMode::linearizable, call->deadline(),
       [call, then = std::move(then)](base::Result<chat::Reader*> reader, const node::AsOf&) mutable {
@@ -75,13 +73,18 @@ void after_catching_up(const CallBasePtr& call, std::move_only_function<void()> 
 }
 
 // Stores the chunk's bytes, and records that in the log. The bytes go to a majority of the voters, to the
-// file store, or during a move to both. If the voters have changed in the meantime, repeats both steps before
-// acknowledging the upload (rule 20).
+// file store, or during a move to both.
+//
+// If the membership has changed in the meantime, repeats both steps before acknowledging the upload (rule
+// 20). The copies may be on only a minority of the new voters, and a new voter's catch-up may have run before
+// the log recorded the chunk.
 void store_chunk(const auto& call, const blobs::Blob& blob) {
-  auto on_recorded = [call, blob,
-                      voters = node::voters_of(call->node().status())](const chat::CommandResult& result) {
-    after_catching_up(call, [call, blob, voters, result] {
-      if (node::voters_of(call->node().status()) == voters) {
+  auto on_recorded = [call, blob, changes_before = call->node().status().configuration_changes](
+                         const chat::CommandResult& result) {
+    // A follower receives the result from the leader, possibly long before its own log has the entries that
+    // precede this one.
+    after_read_barrier(call, [call, blob, changes_before, result] {
+      if (call->node().status().configuration_changes == changes_before) {
         respond_with_position(call)(result);
       } else {
         store_chunk(call, blob);

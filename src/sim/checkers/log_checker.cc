@@ -122,8 +122,7 @@ std::vector<raft::Configuration> LogChecker::possible_configurations() const {
   return configurations_since(committed());
 }
 
-bool LogChecker::had_voters_since(raft::Index index,
-                                  const std::map<base::NodeId, base::Incarnation>& voters) const {
+bool LogChecker::were_voters_at_or_after(raft::Index index, const Voters& voters) const {
   return std::ranges::any_of(
       configurations_since(index), [&voters](const raft::Configuration& configuration) {
         return std::ranges::equal(configuration.voters, voters,

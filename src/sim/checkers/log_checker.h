@@ -26,6 +26,8 @@
 
 namespace parley::sim {
 
+using Voters = std::map<base::NodeId, base::Incarnation>;
+
 class LogChecker {
  public:
   LogChecker(HistoryChecker& history, const raft::FlowConfig& flow) : history_(history), flow_(flow) {}
@@ -64,8 +66,7 @@ class LogChecker {
   [[nodiscard]] std::vector<raft::Configuration> possible_configurations() const;
   // Returns true if `voters` are the voters of the configuration that was in effect at the committed `index`,
   // or of a later configuration. For a joint configuration, only the incoming voters count.
-  [[nodiscard]] bool had_voters_since(raft::Index index,
-                                      const std::map<base::NodeId, base::Incarnation>& voters) const;
+  [[nodiscard]] bool were_voters_at_or_after(raft::Index index, const Voters& voters) const;
   // Returns true if the member's disk was wiped or restored from an old copy.
   [[nodiscard]] bool is_lost(const raft::Member& member) const;
   // Returns true if the member is not lost and has every committed entry on its disk.

@@ -24,10 +24,19 @@ bool lists_as_member(const SimulatedNode& node, const SimulatedNode& other) {
 
 }  // namespace
 
-void FileChecker::on_acknowledged(const blobs::Blob& chunk, const node::Voters& voters,
-                                  base::Position position) {
+Voters voters_of(const node::NodeStatus& status) {
+  Voters voters;
+  for (const node::MemberStatus& member : status.nodes) {
+    if (member.is_voter) {
+      voters[member.id] = member.incarnation;
+    }
+  }
+  return voters;
+}
+
+void FileChecker::on_acknowledged(const blobs::Blob& chunk, const Voters& voters, base::Position position) {
   acknowledged_[chunk.hash] = chunk;
-  if (!cluster_.log_checker.had_voters_since(raft::Index(position.value()), voters)) {
+  if (!cluster_.log_checker.were_voters_at_or_after(raft::Index(position.value()), voters)) {
     cluster_.history.report_violation(
         fmt::format("\"{}\" was acknowledged at position {} with a majority of former voters",
                     chunk.data.view(), position.value()));
@@ -107,7 +116,7 @@ bool FileChecker::are_all_members_ready() const {
   const std::vector<const SimulatedNode*> all = members();
   return !all.empty() && std::ranges::all_of(all, [&all](const SimulatedNode* node) {
     return node->is_ready() && node->full_status().missing_blobs == 0 &&
-           node::voters_of(node->status()) == node::voters_of(all.front()->status());
+           voters_of(node->status()) == voters_of(all.front()->status());
   });
 }
 
@@ -116,7 +125,7 @@ void FileChecker::check_copies() {
     return;
   }
   const std::vector<const SimulatedNode*> all = members();
-  const std::ptrdiff_t tolerated_failures = (std::ssize(node::voters_of(all.front()->status())) - 1) / 2;
+  const std::ptrdiff_t tolerated_failures = (std::ssize(voters_of(all.front()->status())) - 1) / 2;
   for (const auto& [hash, chunk] : acknowledged_) {
     const auto copies =
         std::ranges::count_if(all, [&chunk](const SimulatedNode* node) { return node->holds(chunk); });

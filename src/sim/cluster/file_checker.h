@@ -9,18 +9,20 @@
 #include <set>
 #include <vector>
 
-#include "node/files/blob_membership.h"
 #include "sim/cluster/simulated_cluster.h"
 
 namespace parley::sim {
+
+[[nodiscard]] Voters voters_of(const node::NodeStatus& status);
 
 class FileChecker {
  public:
   explicit FileChecker(SimulatedCluster& cluster) : cluster_(cluster) {}
 
-  // A client's upload of this chunk was acknowledged. The chunk was stored on a majority of `voters`, and the
-  // log entry at `position` marks it as stored. Checks that `voters` were not outdated at that position.
-  void on_acknowledged(const blobs::Blob& chunk, const node::Voters& voters, base::Position position);
+  // A client's upload of this chunk was acknowledged. `voters` are the voters that the node saw while it
+  // stored the chunk, and the log entry at `position` marks the chunk as stored. Checks that those voters
+  // were in effect at or after that position.
+  void on_acknowledged(const blobs::Blob& chunk, const Voters& voters, base::Position position);
   // A client is about to delete the only file with this chunk.
   void on_deleting(const blobs::Blob& chunk) { acknowledged_.erase(chunk.hash); }
   // Called when `node` publishes its status. When the node reports ready after becoming a voter in contact

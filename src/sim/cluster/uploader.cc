@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "blobs/store.h"
-#include "node/files/blob_membership.h"
 
 namespace parley::sim {
 namespace {
@@ -112,8 +111,8 @@ void Uploader::create_file() {
 
 void Uploader::store_chunk(const Upload& upload) {
   auto on_noted = [this, upload,
-                   voters = node::voters_of(node_->status())](const chat::CommandResult& noted) {
-    acknowledge_if_voters_unchanged(upload, voters, noted.position);
+                   changes_before = node_->status().configuration_changes](const chat::CommandResult& noted) {
+    acknowledge_if_membership_unchanged(upload, changes_before, noted.position);
   };
   node_->put_blob(upload.chunk, kUploadStepTimeout,
                   [this, upload, attempt = attempt_,
@@ -129,21 +128,21 @@ void Uploader::store_chunk(const Upload& upload) {
                   });
 }
 
-void Uploader::acknowledge_if_voters_unchanged(const Upload& upload, const node::Voters& voters,
-                                               base::Position position) {
-  node_->read(kUploadStepTimeout, [this, upload, voters, position, attempt = attempt_](
+void Uploader::acknowledge_if_membership_unchanged(const Upload& upload, std::uint64_t changes_before,
+                                                   base::Position position) {
+  node_->read(kUploadStepTimeout, [this, upload, changes_before, position, attempt = attempt_](
                                       const base::Result<chat::Reader*>& reader, const node::AsOf&) {
     if (attempt != attempt_) {
       return;
     }
     if (!reader) {
       begin_later();
-    } else if (node::voters_of(node_->status()) != voters) {
+    } else if (node_->status().configuration_changes != changes_before) {
       store_chunk(upload);
     } else {
       cluster_.trace.record_for(node_->id(), "acknowledges \"{}\"", upload.chunk.data.view());
       cluster_.history.count_event("chunk_acknowledged");
-      checker_.on_acknowledged(upload.chunk, voters, position);
+      checker_.on_acknowledged(upload.chunk, voters_of(node_->status()), position);
       acknowledged_.push_back(upload);
       begin_later();
     }

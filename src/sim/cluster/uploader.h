@@ -34,10 +34,10 @@ class Uploader {
   void create_account();
   void create_file();
   void store_chunk(const Upload& upload);
-  // Lets the node catch up by a linearizable read, and stores the chunk again if its voters then differ from
-  // `voters`. `position` is that of the entry which marked the chunk as stored.
-  void acknowledge_if_voters_unchanged(const Upload& upload, const node::Voters& voters,
-                                       base::Position position);
+  // Makes a linearizable read, and then stores the chunk again if the node's count of configuration changes
+  // is no longer `changes_before`. The entry at `position` has marked the chunk as stored.
+  void acknowledge_if_membership_unchanged(const Upload& upload, std::uint64_t changes_before,
+                                           base::Position position);
   void delete_oldest_file();
   // Submits the command, and calls `then` if it succeeds before the current upload attempt has ended.
   void write(const chat::Command& command, OnDone then);
