@@ -435,7 +435,8 @@ Response Router::make_rejection(const Request& head, unsigned status, const base
     return hook_error_response(error);
   }
   Response response = rejection_response(head, status, error);
-  // Let the web app of another node read the error. The members' origins are unknown before serve().
+  // Add CORS headers, so that a web app that was loaded from another node can read the error. That is
+  // impossible before serve(), because the members' origins are unknown until then.
   if (targets_ && head.has_header("origin")) {
     refresh_origins();
     add_cors_headers(response, origin_policy_->cors_origin(head));

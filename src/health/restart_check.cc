@@ -143,7 +143,8 @@ RestartVerdict check_restart(const RestartSituation& situation) {
     check_majority_without_self(situation, voters, verdict.obstacles);
     check_joining_nodes(situation, voters, verdict.obstacles);
   }
-  // A learner must wait too, because the change may be its own promotion or demotion.
+  // This applies to a learner too. It may be about to become a voter, or may be a voter whose demotion is not
+  // committed yet.
   if (situation.is_changing_membership) {
     verdict.obstacles.emplace_back("a change of membership is in progress");
   }

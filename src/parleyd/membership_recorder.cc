@@ -135,7 +135,8 @@ bool MembershipRecorder::log_reason_for_waiting() const {
 
 void MembershipRecorder::update(const node::NodeStatus& status) {
   // A node that has just started or is still joining does not know the current members yet. While a wiped
-  // node replays the log, its status lists former members. `age_ms` is set once the node has caught up.
+  // node replays the log, its status shows old configurations, which may lack current members. `age_ms` is
+  // set only after the node's first read barrier, and so after that replay.
   if (status.leader.is_none() || !status.as_of.age_ms ||
       std::ranges::find(status.nodes, status.self, &node::MemberStatus::id) == status.nodes.end()) {
     return;

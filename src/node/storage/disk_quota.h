@@ -29,7 +29,7 @@ class DiskQuota {
   [[nodiscard]] SpaceLevel own_level() const { return own_.level; }
   // Returns the level with the most free space that a majority of the voters reaches. A leader computes it,
   // and a follower returns the value that it last received from a leader. While no disk is full, a leader
-  // skips the computation and returns `ample`, because no caller distinguishes that level from `low`.
+  // skips the computation and returns `ample`, because callers need the level only if disks are full.
   [[nodiscard]] SpaceLevel majority_level(const raft::Core& core) const;
   // On a leader that must reject clients' writes because disks are full, returns the message for them.
   // Otherwise returns an empty string.

@@ -17,12 +17,12 @@ namespace parley::operations {
 namespace {
 
 // Maps each member's id to whether the member is a voter.
-std::map<base::NodeId, bool> roles_of(const node::NodeStatus& status) {
-  std::map<base::NodeId, bool> roles;
+std::map<base::NodeId, bool> voter_flags_of(const node::NodeStatus& status) {
+  std::map<base::NodeId, bool> is_voter;
   for (const node::MemberStatus& member : status.nodes) {
-    roles[member.id] = member.is_voter;
+    is_voter[member.id] = member.is_voter;
   }
-  return roles;
+  return is_voter;
 }
 
 // Returns " --data FOLDER", quoted for a shell, or an empty string for the folder that `parley` finds by
@@ -140,14 +140,14 @@ v1::CheckRestartResponse HealthChecks::check_restart() {
     // may unblock the rotation, which continues after the restart.
     const bool is_ca_rotating = sample.rotation && !health::is_stuck(*sample.rotation, cluster_.now_unix_s());
     auto nodes = reports_.collect(status);
-    // Collecting the reports can take seconds, in which the leader may have promoted or demoted a node.
-    const bool have_roles_changed = roles_of(cluster_.status()) != roles_of(status);
+    // Collecting the reports can take seconds, in which the membership may change.
+    const bool has_membership_changed = voter_flags_of(cluster_.status()) != voter_flags_of(status);
     verdict = health::check_restart(
         {.self = status.self.value(),
          .is_leader = status.is_leader,
          .commit_index = status.commit_index,
          .nodes = std::move(nodes),
-         .is_changing_membership = status.is_changing_membership || have_roles_changed,
+         .is_changing_membership = status.is_changing_membership || has_membership_changed,
          .is_sending_snapshot = status.is_sending_snapshot,
          .is_making_backup = sample.backups && sample.backups->running_node == status.self,
          .is_ca_rotating = is_ca_rotating});
