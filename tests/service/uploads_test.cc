@@ -21,13 +21,16 @@ class Uploads : public RoomFixture {
 };
 
 TEST_F(Uploads, StoresChunkOnceIfMembershipIsUnchanged) {
+  const std::uint64_t reads_before = api_.node.linearizable_reads();
   EXPECT_EQ(entries_for_chunk(), 2U) << "one entry records the hash, and one marks the chunk as stored";
+  EXPECT_EQ(api_.node.linearizable_reads(), reads_before) << "the leader needs no read barrier";
 }
 
 // A follower receives the results of its writes from the leader, however far behind its own log is. This node
 // learns of a change of membership only through a read barrier.
 TEST_F(Uploads, LaggingNodeStoresChunkAgainAfterAChangeOfMembership) {
   api_.node.adjust_status([this, reads_before = api_.node.linearizable_reads()](node::NodeStatus& status) {
+    status.is_leader = false;
     status.configuration_changes = api_.node.linearizable_reads() > reads_before ? 1 : 0;
   });
   EXPECT_EQ(entries_for_chunk(), 3U) << "the chunk is stored and marked as stored a second time";

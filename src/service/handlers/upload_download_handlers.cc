@@ -58,8 +58,14 @@ bool has_chunk_shape(const auto& request) {
          request.data().size() <= base::kChunkBytes;
 }
 
-// Calls `then` once this node has applied every write that has been acknowledged so far, or fails the call.
-void after_read_barrier(const CallBasePtr& call, std::move_only_function<void()> then) {
+// Calls `then` once this node's status shows every change of membership that precedes the call's completed
+// writes, or fails the call. A leader's log has all those entries. A follower receives a write's result from
+// the leader, possibly long before its own log has them, and so waits for a read barrier.
+void once_membership_is_current(const CallBasePtr& call, std::move_only_function<void()> then) {
+  if (call->node().status().is_leader) {
+    then();
+    return;
+  }
   call->node().read(
       node::ReadMode::linearizable, call->deadline(),
       [call, then = std::move(then)](base::Result<chat::Reader*> reader, const node::AsOf&) mutable {
@@ -75,15 +81,12 @@ void after_read_barrier(const CallBasePtr& call, std::move_only_function<void()>
 // Stores the chunk's bytes, and records that in the log. The bytes go to a majority of the voters, to the
 // file store, or during a move to both.
 //
-// If the membership has changed in the meantime, repeats both steps before acknowledging the upload (rule
-// 20). The copies may be on only a minority of the new voters, and a new voter's catch-up may have run before
-// the log recorded the chunk.
+// Repeats both steps if the membership has changed in the meantime (rule 20). The copies may then be on only
+// a minority of the new voters, and a new voter's catch-up may have run before the log recorded the chunk.
 void store_chunk(const auto& call, const blobs::Blob& blob) {
   auto on_recorded = [call, blob, changes_before = call->node().status().configuration_changes](
                          const chat::CommandResult& result) {
-    // A follower receives the result from the leader, possibly long before its own log has the entries that
-    // precede this one.
-    after_read_barrier(call, [call, blob, changes_before, result] {
+    once_membership_is_current(call, [call, blob, changes_before, result] {
       if (call->node().status().configuration_changes == changes_before) {
         respond_with_position(call)(result);
       } else {

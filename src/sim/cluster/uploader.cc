@@ -112,7 +112,13 @@ void Uploader::create_file() {
 void Uploader::store_chunk(const Upload& upload) {
   auto on_noted = [this, upload,
                    changes_before = node_->status().configuration_changes](const chat::CommandResult& noted) {
-    acknowledge_if_membership_unchanged(upload, changes_before, noted.position);
+    once_membership_is_current([this, upload, changes_before, position = noted.position] {
+      if (node_->status().configuration_changes == changes_before) {
+        acknowledge(upload, position);
+      } else {
+        store_chunk(upload);
+      }
+    });
   };
   node_->put_blob(upload.chunk, kUploadStepTimeout,
                   [this, upload, attempt = attempt_,
@@ -128,25 +134,30 @@ void Uploader::store_chunk(const Upload& upload) {
                   });
 }
 
-void Uploader::acknowledge_if_membership_unchanged(const Upload& upload, std::uint64_t changes_before,
-                                                   base::Position position) {
-  node_->read(kUploadStepTimeout, [this, upload, changes_before, position, attempt = attempt_](
-                                      const base::Result<chat::Reader*>& reader, const node::AsOf&) {
+void Uploader::once_membership_is_current(std::move_only_function<void()> then) {
+  if (node_->status().is_leader) {
+    then();
+    return;
+  }
+  node_->read(kUploadStepTimeout, [this, attempt = attempt_, then = std::move(then)](
+                                      const base::Result<chat::Reader*>& reader, const node::AsOf&) mutable {
     if (attempt != attempt_) {
       return;
     }
-    if (!reader) {
-      begin_later();
-    } else if (node_->status().configuration_changes != changes_before) {
-      store_chunk(upload);
+    if (reader) {
+      then();
     } else {
-      cluster_.trace.record_for(node_->id(), "acknowledges \"{}\"", upload.chunk.data.view());
-      cluster_.history.count_event("chunk_acknowledged");
-      checker_.on_acknowledged(upload.chunk, voters_of(node_->status()), position);
-      acknowledged_.push_back(upload);
       begin_later();
     }
   });
+}
+
+void Uploader::acknowledge(const Upload& upload, base::Position position) {
+  cluster_.trace.record_for(node_->id(), "acknowledges \"{}\"", upload.chunk.data.view());
+  cluster_.history.count_event("chunk_acknowledged");
+  checker_.on_acknowledged(upload.chunk, voters_of(node_->status()), position);
+  acknowledged_.push_back(upload);
+  begin_later();
 }
 
 void Uploader::delete_oldest_file() {

@@ -34,10 +34,11 @@ class Uploader {
   void create_account();
   void create_file();
   void store_chunk(const Upload& upload);
-  // Makes a linearizable read, and then stores the chunk again if the node's count of configuration changes
-  // is no longer `changes_before`. The entry at `position` has marked the chunk as stored.
-  void acknowledge_if_membership_unchanged(const Upload& upload, std::uint64_t changes_before,
-                                           base::Position position);
+  // Calls `then` at once on a leader, and after a read barrier on any other node, unless the attempt ends
+  // first.
+  void once_membership_is_current(std::move_only_function<void()> then);
+  // `position` is the position of the entry that marked the chunk as stored.
+  void acknowledge(const Upload& upload, base::Position position);
   void delete_oldest_file();
   // Submits the command, and calls `then` if it succeeds before the current upload attempt has ended.
   void write(const chat::Command& command, OnDone then);
