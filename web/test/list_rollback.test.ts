@@ -57,7 +57,7 @@ beforeEach(async () => {
 });
 
 const asOf = (position: bigint) => ({ position, clusterId });
-const passTime = () => vi.advanceTimersByTimeAsync(5_000);
+const advanceTime = () => vi.advanceTimersByTimeAsync(5_000);
 
 function receive(position: bigint, event: FakeEvent): void {
   feed.onResponse(create(api.WatchResponseSchema, { position, event }), position - 1n);
@@ -208,15 +208,15 @@ test('a direct reply stays read after its event is discarded, and the replies ar
   const shown = () => replies.byThread.value.get(80n)?.map(({ id }) => id);
   respondWith(100n, [90n, 91n]);
   replies.restart(100n);
-  await passTime();
+  await advanceTime();
   receive(105n, { case: 'read', value: { messageIds: [90n] } });
   feed.onResync(200n, clusterId);
   respondWith(104n, [90n, 91n]);
   replies.restart(200n);
-  await passTime();
+  await advanceTime();
   expect(shown()).toEqual([91n]);
   respondWith(200n, [91n, 150n]);
-  await passTime();
+  await advanceTime();
   expect(shown()).toEqual([91n, 150n]);
 });
 
@@ -226,7 +226,7 @@ test('the preferences keep a response that is ahead of the stream, but follow a 
   const loadSaved = async (position: bigint, savedMessageIds: bigint[]) => {
     response = create(api.GetPreferencesResponseSchema, { savedMessageIds, asOf: asOf(position) });
     preferences.restart(100n);
-    await passTime();
+    await advanceTime();
     return [...preferences.saved.ids.value];
   };
   expect(await loadSaved(110n, [90n])).toEqual([90n]);
