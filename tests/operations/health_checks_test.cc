@@ -75,8 +75,10 @@ TEST_F(HealthChecksTest, AStuckRotationIsReportedAndNoLongerPreventsARestart) {
 
 TEST_F(HealthChecksTest, ALearnerThatIsPromotedDuringTheCheckMayNotRestart) {
   std::atomic<bool> is_promoted = false;
-  cluster_.edit_status(
-      [&is_promoted](node::NodeStatus& status) { status.nodes.front().is_voter = is_promoted; });
+  cluster_.edit_status([&is_promoted](node::NodeStatus& status) {
+    status.nodes.front().is_voter = is_promoted;
+    status.configuration_changes = is_promoted ? 1 : 0;
+  });
   EXPECT_TRUE(checks_.front().check_restart().may_restart());
   cluster_.on_ask([&is_promoted](base::NodeId, base::NodeId, std::string_view) {
     is_promoted = true;

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <future>
-#include <map>
 #include <utility>
 
 #include "health/diagnosis.h"
@@ -15,15 +14,6 @@
 
 namespace parley::operations {
 namespace {
-
-// Maps each member's id to whether the member is a voter.
-std::map<base::NodeId, bool> voter_flags_of(const node::NodeStatus& status) {
-  std::map<base::NodeId, bool> is_voter;
-  for (const node::MemberStatus& member : status.nodes) {
-    is_voter[member.id] = member.is_voter;
-  }
-  return is_voter;
-}
 
 // Returns " --data FOLDER", quoted for a shell, or an empty string for the folder that `parley` finds by
 // itself.
@@ -141,7 +131,8 @@ v1::CheckRestartResponse HealthChecks::check_restart() {
     const bool is_ca_rotating = sample.rotation && !health::is_stuck(*sample.rotation, cluster_.now_unix_s());
     auto nodes = reports_.collect(status);
     // Collecting the reports can take seconds, in which the membership may change.
-    const bool has_membership_changed = voter_flags_of(cluster_.status()) != voter_flags_of(status);
+    const bool has_membership_changed =
+        cluster_.status().configuration_changes != status.configuration_changes;
     verdict = health::check_restart(
         {.self = status.self.value(),
          .is_leader = status.is_leader,
