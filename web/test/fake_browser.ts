@@ -9,6 +9,7 @@ import type { MessageNotification } from '../src/model/browser/browser_notificat
 import type { Channel, KeyValueStore, Platform } from '../src/model/browser/platform';
 import type { ConversationRow, Permission } from '../src/model/contract/app';
 import type { ShownMessage, Timeline } from '../src/model/contract/messages';
+import * as timelines from '../src/model/timelines';
 import type { FakeCluster } from './fake_cluster';
 import { FakePushManager } from './fake_push_manager';
 
@@ -164,7 +165,10 @@ export class Tab {
       return body.replaceAll('**', '');
     };
     const loadRarelyUsed = () => import('../src/model/rarely_used');
-    this.app = createApp({ plainText, loadRarelyUsed }, browser.platform(this, origin));
+    this.app = createApp(
+      { plainText, loadRarelyUsed, timelines: () => timelines },
+      browser.platform(this, origin),
+    );
   }
 
   async signIn(name: string): Promise<void> {

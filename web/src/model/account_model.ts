@@ -32,8 +32,8 @@ import { Drafts } from './messages/drafts';
 import { createMessages } from './messages/edit_react_pin_search';
 import { LinkedMessages } from './messages/linked_messages';
 import { messageLister } from './messages/shown_messages';
-import { OpenThread } from './messages/thread_timeline';
-import { ConversationTimeline, type TimelineContext } from './messages/timeline';
+import type { OpenThread } from './messages/thread_timeline';
+import type { ConversationTimeline, TimelineContext } from './messages/timeline';
 import { TypingIndicators } from './messages/typing';
 import { Notifier, type PlainText } from './notifier';
 import { Outbox } from './outbox/outbox';
@@ -50,6 +50,8 @@ const kMessageCacheLifetime_ms = 86_400_000;
 
 type List = 'conversations' | 'unread' | 'rooms';
 
+export type Timelines = typeof import('./timelines');
+
 export interface AccountContext {
   readonly platform: Platform;
   readonly caller: FailoverCaller;
@@ -57,6 +59,7 @@ export interface AccountContext {
   readonly account: bigint;
   readonly settings: App['settings'];
   readonly plainText: PlainText;
+  readonly timelines: () => Timelines | undefined;
   readonly onStatus: (status: GetStatusResponse) => void;
   readonly onOwnName: (name: string) => void;
   readonly onSessionEnd: () => void;
@@ -277,17 +280,23 @@ export class AccountModel implements FeedHandler {
   }
 
   open(peer: Peer, options?: OpenOptions): ConversationTimeline {
-    return this.#start(new ConversationTimeline(this.#timelineContext, peer, options));
+    return this.#start(new this.#timelineClasses.ConversationTimeline(this.#timelineContext, peer, options));
   }
 
   openThread(peer: Peer, threadId: bigint, options?: OpenOptions): OpenThread {
-    return this.#start(new OpenThread(this.#timelineContext, peer, threadId, options));
+    return this.#start(new this.#timelineClasses.OpenThread(this.#timelineContext, peer, threadId, options));
   }
 
   #start<T extends ConversationTimeline>(timeline: T): T {
     this.#timelines.add(timeline);
     void timeline.refresh();
     return timeline;
+  }
+
+  get #timelineClasses(): Timelines {
+    const classes = this.context.timelines();
+    if (!classes) throw new Error('a timeline was opened before its code was downloaded');
+    return classes;
   }
 
   get #timelineContext(): TimelineContext {
@@ -375,7 +384,7 @@ export class AccountModel implements FeedHandler {
             this.#linked.clear();
             this.#expireMessageCache();
             for (const timeline of this.#timelines) {
-              if (timeline instanceof OpenThread) timeline.restart(asOf);
+              timeline.restart?.(asOf);
               void timeline.refresh();
             }
             if (!unread.isComplete) this.#refreshLater('unread');

@@ -6,7 +6,7 @@ import { FailoverCaller, pause } from '../api/failover_caller';
 import { Nodes } from '../api/nodes';
 import { RequestIds } from '../api/request_ids';
 import { type GetStatusResponse, ClusterService } from '../gen/parley/v1/api_pb';
-import { AccountModel } from './account_model';
+import { AccountModel, type Timelines } from './account_model';
 import { createAccess } from './accounts/access';
 import { accountIdOf, SessionManager } from './accounts/login_session';
 import { isolateByPath } from './browser/path_isolation';
@@ -38,6 +38,8 @@ export interface AppHelpers {
   readonly plainText: PlainText;
   // Downloads the rarely used part of the model. Returns undefined if the download fails.
   readonly loadRarelyUsed: () => Promise<RarelyUsed | undefined>;
+  // Returns the timeline classes, or undefined until they have been downloaded with the views that open timelines.
+  readonly timelines: () => Timelines | undefined;
 }
 
 export function createApp(helpers: AppHelpers, platform: Platform = browserPlatform()): RunningApp {
@@ -227,6 +229,7 @@ class ParleyApp implements RunningApp {
       account,
       settings: this.settings,
       plainText: this.helpers.plainText,
+      timelines: this.helpers.timelines,
       onStatus: (status) => this.#saveNodes(status),
       onOwnName: (name) => this.sessionManager.setName(name),
       onSessionEnd: () => this.sessionManager.end('Your session has ended. Please log in again.'),

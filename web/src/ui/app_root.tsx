@@ -13,16 +13,17 @@ import { BackIcon, CloseIcon } from './controls/icons';
 import { Tooltip } from './controls/tooltip';
 import { filesOf } from './files/file_chooser';
 import { GlobalDialog } from './global_dialog';
+import { LoadFailure } from './loading/load_failure';
 import { MessageLink } from './message_link';
 import { handleKey } from './shortcuts';
 import { Sidebar } from './sidebar/sidebar';
 import { startClock } from './state/clock';
-import { lazyComponent, preloadWithoutServiceWorker } from './state/on_demand';
+import { lazyComponent, onDemand, preloadWithoutServiceWorker } from './state/on_demand';
 import { pollPresence, TeamContext, useTeam } from './state/team_context';
 import { createView, useView, ViewContext, type View } from './state/view_state';
 import { showInTab } from './tab_badge';
 
-const MainPane = lazyComponent(async () => (await import('./conversation_pane')).MainPane);
+export const conversationPart = onDemand(() => import('./conversation_part'));
 const SavedScreen = lazyComponent(async () => (await import('./activity/saved_screen')).SavedScreen);
 const SearchPanel = lazyComponent(async () => (await import('./search/search_panel')).SearchPanel);
 const SsoReturn = lazyComponent(async () => (await import('./account/sso_return')).SsoReturn);
@@ -52,11 +53,17 @@ function fitKeyboard(): () => void {
   };
 }
 
+function Conversation() {
+  const part = conversationPart.value;
+  if (part) return <part.MainPane />;
+  return conversationPart.hasFailed ? <LoadFailure /> : null;
+}
+
 function MainArea() {
   const view = useView();
   const hasConversation = useComputed(() => view.opened.value !== null).value;
   const messageId = view.linkedMessage.value;
-  if (hasConversation) return <MainPane />;
+  if (hasConversation) return <Conversation />;
   if (messageId !== null) return <MessageLink key={messageId} messageId={messageId} />;
   return view.screen.value === 'saved' ? <SavedScreen /> : <ActivityScreen />;
 }
@@ -100,7 +107,7 @@ function useWindowEvents(): void {
     // Start to download the code that shows a conversation at the first pointer or key event, because the
     // user opens a conversation in nearly every visit.
     for (const type of ['pointermove', 'pointerdown', 'keydown'])
-      document.addEventListener(type, MainPane.preload, { signal, once: true });
+      document.addEventListener(type, () => void conversationPart.load(), { signal, once: true });
     // Make the browser warn before the user leaves while files or messages are not yet saved in the outbox.
     // That includes the moment right after a send, because saving a message and its files takes a little
     // time.

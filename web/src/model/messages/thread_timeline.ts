@@ -71,7 +71,7 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
 
   // Reloads the thread's state from `position` or later. Called by AccountModel.reload(). After a restore from a
   // backup, the refetcher would otherwise keep waiting for a higher position from the old cluster's log.
-  restart(position: bigint): void {
+  override restart(position: bigint): void {
     void this.#refetcher.restart(position);
   }
 

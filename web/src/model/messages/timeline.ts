@@ -224,6 +224,9 @@ export class ConversationTimeline implements Timeline {
     return this.#loader.refresh();
   }
 
+  // Reloads the state that a timeline has besides its messages. Only a thread has such state.
+  restart?(position: bigint): void;
+
   apply(event: WatchResponse): void {
     this.#loader.apply(event);
     const change = markedUnreadBy(event);
