@@ -109,6 +109,7 @@ test('room counts match a reference model in any interleaving of responses and e
       entries: () => [],
       localReadPositions: () => new Map(),
       feed: {
+        clusterId: '',
         since: (position) => reference.log.slice(Number(position), delivered),
         hasAllSince: () => true,
         hasDiscardedSince: () => false,

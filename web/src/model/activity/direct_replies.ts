@@ -50,9 +50,10 @@ export class DirectReplies {
         return this.#guard.accept({ position, clusterId, isComplete });
       },
       onLoaded: (loaded, position) => {
-        this.#replies.value = context.feed
-          .since(position)
-          .reduce((replies, event) => this.#withEvent(replies, event), loaded);
+        const later = context.feed.since(position);
+        this.#replies.value = later.reduce((replies, event) => this.#withEvent(replies, event), loaded);
+        // After a restore, `apply` takes the new cluster's events for late ones until a response is accepted.
+        for (const event of later) this.#reloadIfMarkedUnread(event);
       },
     });
   }
@@ -65,6 +66,10 @@ export class DirectReplies {
     this.#guard.recordEvent(event);
     if (this.#guard.isLate(event)) return;
     this.#replies.value = this.#withEvent(this.#replies.peek(), event);
+    this.#reloadIfMarkedUnread(event);
+  }
+
+  #reloadIfMarkedUnread(event: WatchResponse): void {
     if (markedUnreadBy(event)) void this.#refetcher.request(event.position);
   }
 

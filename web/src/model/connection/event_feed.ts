@@ -34,8 +34,11 @@ export interface FeedHandler {
   onSessionEnd(): void;
 }
 
-// The methods that a list needs to bring a response up to date.
-export type EventHistory = Pick<EventFeed, 'since' | 'hasAllSince' | 'hasDiscardedSince' | 'hasReached'>;
+// The members that a list needs to bring a response up to date.
+export type EventHistory = Pick<
+  EventFeed,
+  'clusterId' | 'since' | 'hasAllSince' | 'hasDiscardedSince' | 'hasReached'
+>;
 
 export class EventFeed implements WatchHandler {
   readonly #state = signal<Connection>({ kind: 'connecting' });
@@ -100,13 +103,18 @@ export class EventFeed implements WatchHandler {
     return Date.now() - this.#connected_ms < kReplay_ms;
   }
 
+  // The id of the cluster whose events the feed delivers. It is empty until the feed has started.
+  get clusterId(): string {
+    return this.#clusterId;
+  }
+
   // Starts the feed after `position`, up to which the loaded lists are current.
   startAt(position: bigint, clusterId: string): void {
     if (this.#position === undefined || position > this.#position || clusterId !== this.#clusterId) {
       this.#position = position;
       this.#recentFrom = position;
     }
-    this.#clusterId = clusterId;
+    this.#setCluster(clusterId);
     this.#hasStart.value = true;
   }
 
@@ -187,7 +195,7 @@ export class EventFeed implements WatchHandler {
   }
 
   onResync(position: bigint, clusterId: string): void {
-    this.#clusterId = clusterId;
+    this.#setCluster(clusterId);
     this.tabs.post({ kind: 'resync', position });
     this.#resync(position);
   }
@@ -355,7 +363,7 @@ export class EventFeed implements WatchHandler {
     const { event } = response;
     const clusterId = event.case === 'heartbeat' ? event.value.asOf?.clusterId : undefined;
     const isNewCluster = !!clusterId && clusterId !== this.#clusterId;
-    if (isNewCluster) this.#clusterId = clusterId;
+    if (isNewCluster) this.#setCluster(clusterId);
     if (isNewCluster || from > this.#position) this.#resync(response.position);
     else this.#deliver(response);
   }
@@ -370,6 +378,15 @@ export class EventFeed implements WatchHandler {
       this.#recentFrom = this.#lastDiscarded;
     }
     this.handler.onEvent(response);
+  }
+
+  // A cluster that was restored from a backup has a new id, and reuses the log positions after that backup. So the
+  // events and positions of the previous cluster must be forgotten.
+  #setCluster(clusterId: string): void {
+    if (clusterId === this.#clusterId) return;
+    this.#clusterId = clusterId;
+    this.#recent.length = 0;
+    this.#lastDiscarded = 0n;
   }
 
   #resync(position: bigint): void {
