@@ -8,6 +8,7 @@ import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { FailoverCaller } from '../src/api/failover_caller';
 import * as api from '../src/gen/parley/v1/api_pb';
 import { Profiles } from '../src/model/accounts/profiles_and_presence';
+import { ActivityPages } from '../src/model/activity/activity_pages';
 import { DirectReplies } from '../src/model/activity/direct_replies';
 import { StoredPreferences, type PreferencesContext } from '../src/model/activity/preferences';
 import type { Platform } from '../src/model/browser/platform';
@@ -177,6 +178,28 @@ describe.each([
     list.receiveMessage(121n);
     list.expectMessages([90n, 121n]);
   });
+
+  test('accepts a response from within a gap after a restore', async () => {
+    const list = open();
+    await list.load(200n, [90n]);
+    list.receiveMessage(201n);
+    clusterId = 'cluster-2';
+    feed.onResync(120n, clusterId);
+    await list.load(120n, [90n]);
+    feed.onResync(150n, clusterId);
+    await list.load(140n, [90n, 130n]);
+    list.expectMessages([90n, 130n]);
+  });
+
+  test("does not get the old cluster's events if the feed starts again in a restored cluster", async () => {
+    const list = open();
+    await list.load(100n, [90n]);
+    list.receiveMessage(201n);
+    clusterId = 'cluster-2';
+    feed.startAt(120n, clusterId);
+    await list.load(120n, [90n]);
+    list.expectMessages([90n]);
+  });
 });
 
 test('the conversation list keeps a sent message whose event has not arrived', async () => {
@@ -186,6 +209,58 @@ test('the conversation list keeps a sent message whose event has not arrived', a
   const { isComplete } = await conversations.load(105n, [90n]);
   conversations.expectMessages([90n, 106n]);
   expect(isComplete).toBe(false);
+});
+
+test('the conversation list keeps a further page that is ahead of the stream', async () => {
+  const { list } = openConversations();
+  const first = { id: 8n, peer: 'carol', lastMessage: messageOf(95n, { conversationId: 8n }) };
+  const second = (last: bigint) => ({ id: conversationId, peer: 'bob', lastMessage: messageOf(last) });
+  const schema = api.ListConversationsResponseSchema;
+  response = create(schema, { conversations: [first], nextPageToken: 'next', asOf: asOf(100n) });
+  await list.load();
+  // Message 91 is deleted between the positions of the next two responses.
+  response = create(schema, { conversations: [second(90n)], asOf: asOf(110n) });
+  await list.loadMore();
+  response = create(schema, { conversations: [first, second(91n)], asOf: asOf(105n) });
+  expect(await list.load()).toMatchObject({ isComplete: false });
+  expect(list.rows.value.map(({ lastLine }) => lastLine)).toEqual(['95', '90']);
+});
+
+describe('an activity list', () => {
+  // Makes every read return one item for each element of `unread`.
+  function respondWith(position: bigint, unread: readonly boolean[], nextPageToken = ''): void {
+    const items = unread.map((each) => ({ unread: each }));
+    response = create(api.ListActivityResponseSchema, { items, nextPageToken, asOf: asOf(position) });
+  }
+
+  // Opens a list whose first page has one read item and is from position 105.
+  async function openActivity() {
+    const pages = new ActivityPages({ reader, lifetime, unreadOnly: false, pageSize: 1 });
+    respondWith(105n, [false], 'next');
+    await pages.refetcher.request(105n);
+    return { pages, unread: () => pages.loaded.value?.items.map(({ unread }) => unread) };
+  }
+
+  test('rejects a further page that is older than the first page, and loads it again', async () => {
+    const { pages, unread } = await openActivity();
+    respondWith(100n, [true]);
+    void pages.loadMore();
+    await advanceTime();
+    expect(unread()).toEqual([false]);
+    respondWith(105n, [false, false]);
+    await advanceTime();
+    expect(unread()).toEqual([false, false]);
+  });
+
+  test('keeps a further page that is newer than a reload', async () => {
+    const { pages, unread } = await openActivity();
+    respondWith(110n, [false]);
+    await pages.loadMore();
+    respondWith(107n, [false, true]);
+    void pages.refetcher.request(107n);
+    await advanceTime();
+    expect(unread()).toEqual([false, false]);
+  });
 });
 
 test('the room list keeps an unread count that cannot be computed from an older response', async () => {
@@ -198,7 +273,7 @@ test('the room list keeps an unread count that cannot be computed from an older 
   rooms.expectMessages([102n]);
 });
 
-test('a direct reply stays read after its event is discarded, and the replies are loaded again', async () => {
+function openDirectReplies() {
   const replies = new DirectReplies({ reader, account, feed, lifetime });
   onEvent = (event) => replies.apply(event);
   const respondWith = (position: bigint, ids: readonly bigint[]): void => {
@@ -206,6 +281,11 @@ test('a direct reply stays read after its event is discarded, and the replies ar
     response = create(api.ListMessagesResponseSchema, { messages, asOf: asOf(position) });
   };
   const shown = () => replies.byThread.value.get(80n)?.map(({ id }) => id);
+  return { replies, respondWith, shown };
+}
+
+test('a direct reply stays read after its event is discarded, and the replies are loaded again', async () => {
+  const { replies, respondWith, shown } = openDirectReplies();
   respondWith(100n, [90n, 91n]);
   replies.restart(100n);
   await advanceTime();
@@ -218,6 +298,23 @@ test('a direct reply stays read after its event is discarded, and the replies ar
   respondWith(200n, [91n, 150n]);
   await advanceTime();
   expect(shown()).toEqual([91n, 150n]);
+});
+
+test('a direct reply that is marked as unread during the reload after a restore becomes unread', async () => {
+  const { replies, respondWith, shown } = openDirectReplies();
+  respondWith(200n, []);
+  replies.restart(200n);
+  await advanceTime();
+  clusterId = 'cluster-2';
+  feed.onResync(120n, clusterId);
+  respondWith(120n, []);
+  replies.restart(120n);
+  const kind = api.PersonalChangeKind.MARKED_UNREAD;
+  receive(121n, { case: 'personalChange', value: { kind, conversationId, messageId: 90n } });
+  await advanceTime();
+  respondWith(121n, [90n]);
+  await advanceTime();
+  expect(shown()).toEqual([90n]);
 });
 
 test('the preferences keep a response that is ahead of the stream, but follow a restored cluster', async () => {

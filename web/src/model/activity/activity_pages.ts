@@ -69,18 +69,22 @@ export class ActivityPages {
     if (!before?.token) return;
     this.#wanted = before.items.length + this.context.pageSize;
     try {
-      const { data, position } = await this.#load(before);
+      const { data, ...source } = await this.#load(before);
       // If a reload has finished meanwhile, discard this response. That reload has fetched the new page too.
       if (this.loaded.peek() !== before) return;
-      this.loaded.value = data;
-      if (!this.refetcher.isCurrent(position)) void this.refetcher.request();
+      if (this.refetcher.acceptPage(source)) {
+        this.loaded.value = data;
+        if (!this.refetcher.isCurrent(source.position)) void this.refetcher.request();
+        return;
+      }
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      void this.refetcher.request();
-      // While the end of the list is visible, the view asks for more items again as soon as this call
-      // returns. Wait first, so that a failing call is not repeated in a tight loop.
-      await pause(kRetryDelay_ms, this.context.lifetime);
     }
+    // The call failed, or a lagging node answered it. The reload fetches the new page too.
+    void this.refetcher.request();
+    // While the end of the list is visible, the view asks for more items again as soon as this call
+    // returns. Wait first, so that the call is not repeated in a tight loop.
+    await pause(kRetryDelay_ms, this.context.lifetime);
   }
 
   // Fetches further pages and appends them to `start`, until it has `this.#wanted` items or the list ends.

@@ -61,6 +61,14 @@ export class Refetcher<T> {
     return this.request();
   }
 
+  // Returns whether a further page may be added to the loaded data, which requires that the page is not older. If
+  // so, later responses must be at least as new as the page.
+  acceptPage(source: ResponseSource): boolean {
+    if (this.#isOlder(source)) return false;
+    this.#lastUsed = source;
+    return true;
+  }
+
   async #run(): Promise<void> {
     const { lifetime } = this.context;
     this.#isRunning = true;

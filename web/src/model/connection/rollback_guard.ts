@@ -15,7 +15,8 @@ export class RollbackGuard {
   #loadedAt = 0n; // The position of the last accepted response.
   // Starts at `#loadedAt` and advances with each event, but stops at a gap in the events.
   #currentTo = 0n;
-  // The highest position of any accepted response or confirmed write. It may be ahead of the feed.
+  #highestPage = 0n; // The highest position of any page that the list has shown.
+  // The highest position of any such page or confirmed write. It may be ahead of the feed.
   #highestPosition = 0n;
 
   constructor(private readonly feed: EventHistory) {}
@@ -26,16 +27,44 @@ export class RollbackGuard {
 
   // Returns whether the response may replace the list. If so, the caller must replace the list with the
   // response and the buffered events after it. Otherwise the caller must load the list again.
-  accept({ position, clusterId, isComplete }: LoadResult & ResponseSource): boolean {
-    // A cluster that was restored from a backup has a new id, and its positions cannot be compared with the
-    // old ones.
-    const isSameCluster = clusterId === this.#clusterId;
-    if (isSameCluster && this.#isRollback(position, isComplete)) return false;
-    if (!isSameCluster || position > this.#highestPosition) this.#highestPosition = position;
+  accept(response: LoadResult & ResponseSource): boolean {
+    if (this.isRollback(response)) return false;
+    this.recordLoad(response);
+    return true;
+  }
+
+  // Whether replacing the list with the response could undo a change that the list shows.
+  isRollback({ position, clusterId, isComplete }: LoadResult & ResponseSource): boolean {
+    if (!this.isSameCluster(clusterId)) return false;
+    if (this.hasUndeliveredChangesAfter(position)) return true;
+    if (isComplete) return false;
+    // An incomplete response from after `#currentTo` has changes that the list has missed. It is therefore
+    // accepted, unless it would undo a newer page, or an event that is no longer buffered.
+    return (
+      position <= this.#currentTo || position <= this.#highestPage || this.feed.hasDiscardedSince(position)
+    );
+  }
+
+  // Whether the list was loaded from this cluster. A cluster that was restored from a backup has a new id, and its
+  // positions cannot be compared with the old ones.
+  isSameCluster(clusterId: string): boolean {
+    return clusterId === this.#clusterId;
+  }
+
+  // Records that a response has replaced the list.
+  recordLoad({ position, clusterId }: ResponseSource): void {
+    if (!this.isSameCluster(clusterId)) this.#highestPage = this.#highestPosition = 0n;
     this.#clusterId = clusterId;
+    this.recordPage({ position, clusterId });
     this.#loadedAt = this.#currentTo = position;
     for (const event of this.feed.since(position)) this.recordEvent(event);
-    return true;
+  }
+
+  // Records that a page was added to the list. The page may be newer than the rest of the list.
+  recordPage({ position, clusterId }: ResponseSource): void {
+    if (!this.isSameCluster(clusterId)) return;
+    if (position > this.#highestPage) this.#highestPage = position;
+    this.recordWrite(position);
   }
 
   // Must be called with every event that the feed delivers.
@@ -57,12 +86,5 @@ export class RollbackGuard {
   // Whether the list may show changes after `position` whose events have not arrived yet.
   hasUndeliveredChangesAfter(position: bigint): boolean {
     return position < this.#highestPosition && !this.feed.hasReached(this.#highestPosition);
-  }
-
-  #isRollback(position: bigint, isComplete: boolean): boolean {
-    if (this.hasUndeliveredChangesAfter(position)) return true;
-    // An incomplete response from after `#currentTo` has changes that the list has missed. It is therefore
-    // accepted, unless it would undo an event that is no longer buffered.
-    return !isComplete && (position <= this.#currentTo || this.feed.hasDiscardedSince(position));
   }
 }

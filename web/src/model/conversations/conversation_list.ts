@@ -147,6 +147,7 @@ export class Conversations {
     this.#token = response.nextPageToken;
     if (!page.isComplete || this.#guard.hasUndeliveredChangesAfter(page.position))
       this.context.onIncomplete();
+    this.#guard.recordPage({ position: page.position, clusterId: clusterIdOf(response.asOf) });
     this.#known.value = known;
     this.hasMore.value = this.#token !== '';
   }
