@@ -8,7 +8,9 @@ import {
   GetUnreadCountsResponseSchema,
   ListConversationsResponseSchema,
   ListMessagesResponseSchema,
+  MessageDetailsSchema,
   MessageSchema,
+  PersonalChangeKind,
   WatchResponseSchema,
   type Message,
   type WatchResponse,
@@ -152,6 +154,30 @@ test('a response from before a deletion leaves the lists unchanged, and is reque
   ]);
 });
 
+test('a conversation that is loaded from a restored cluster before the resync drops the lost messages', async () => {
+  cluster.sendFrom('bob', 'alice', 'kept');
+  await signIn();
+  const timeline = (await tab.open('bob')) as ConversationTimeline;
+  const backup = cluster.position;
+  cluster.position += 1_000n;
+  cluster.sendFrom('bob', 'alice', 'lost');
+  await until(() => bodies(timeline).includes('lost'));
+  // Hold back the new stream, so that the feed still has the old cluster's events during the refresh.
+  let isHeld = true;
+  cluster.onCall = (_, name) => (name === 'watch' ? until(() => !isHeld) : undefined);
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.state = 'down';
+  });
+  await until(() => cluster.streamCount === 0);
+  cluster.restoreTo(backup);
+  heal();
+  await timeline.refresh();
+  cluster.sendFrom('bob', 'alice', 'new');
+  isHeld = false;
+  await until(() => bodies(timeline).includes('new'));
+  expect(bodies(timeline)).toEqual(['kept', 'new']);
+});
+
 // Creates more conversations than fit on one page.
 const manyConversations = (): string[] => {
   const names = Array.from({ length: 60 }, (_, at) => `person-${at.toString()}`);
@@ -234,6 +260,7 @@ const makeFakes = () => {
   const known = { from: 100n, lastDiscarded: 0n, events: [] as WatchResponse[] };
   const answer: { value: unknown } = { value: undefined };
   const feed = {
+    clusterId: 'cluster-1',
     since: (position: bigint) => known.events.filter((event) => event.position > position),
     hasAllSince: (position: bigint) => position >= known.from,
     hasDiscardedSince: (position: bigint) => position < known.lastDiscarded,
@@ -269,9 +296,13 @@ const messageOf = (id: bigint): Message =>
 
 const openAlone = async () => {
   const fakes = makeFakes();
-  const respondWith = (position: bigint, ids: readonly bigint[], clusterId = 'cluster-1'): void => {
+  const respondWith = (
+    position: bigint,
+    messages: readonly (bigint | Message)[],
+    clusterId = 'cluster-1',
+  ): void => {
     fakes.answer.value = create(ListMessagesResponseSchema, {
-      messages: ids.map(messageOf).reverse(),
+      messages: messages.map((each) => (typeof each === 'bigint' ? messageOf(each) : each)).reverse(),
       asOf: { position, clusterId },
     });
   };
@@ -350,13 +381,53 @@ test('a conversation ignores the late event of a message that a response shows a
   timeline.close();
 });
 
+test('a late edit does not replace the newer text in a quote', async () => {
+  const { timeline, read, event } = await openAlone();
+  const details = create(MessageDetailsSchema, { replyTo: { messageId: 50n, text: 'second edit' } });
+  await read(110n, [{ ...messageOf(90n), details }]);
+  const message = { ...messageOf(50n), body: 'first edit' };
+  timeline.apply(event(105n, { case: 'messageChanged', value: { message } }));
+  expect(timeline.messages.value[0]).toMatchObject({ replyTo: { text: 'second edit' } });
+  timeline.close();
+});
+
+test.each([
+  { name: 'read', isRead: false, late: { case: 'read', value: { messageIds: [90n] as bigint[] } } },
+  {
+    name: '"Mark unread"',
+    isRead: true,
+    late: { case: 'personalChange', value: { kind: PersonalChangeKind.MARKED_UNREAD, messageId: 90n } },
+  },
+] as const)(
+  'a late $name event does not replace the newer read state of a message',
+  async ({ isRead, late }) => {
+    const { timeline, read, event } = await openAlone();
+    await read(110n, [{ ...messageOf(90n), read: isRead }]);
+    timeline.apply(event(105n, late));
+    expect(timeline.messages.value[0]).toMatchObject({ unread: !isRead });
+    timeline.close();
+  },
+);
+
 test('a conversation accepts the lower positions of a new cluster, and drops the old messages', async () => {
-  const { timeline, read, event, resync } = await openAlone();
+  const { timeline, read, event, resync, feed } = await openAlone();
   timeline.apply(event(103n, { case: 'message', value: messageOf(103n) }));
+  feed.clusterId = 'cluster-2';
   resync(95n);
   expect(await read(95n, [90n], 'cluster-2')).toEqual([90n]);
   resync(98n);
   expect(await read(98n, [90n, 97n], 'cluster-2')).toEqual([90n, 97n]);
+  timeline.close();
+});
+
+test('a conversation drops the join notices of the old cluster after a restore', async () => {
+  const { timeline, read, answer } = await openAlone();
+  const asOf = { position: 110n, clusterId: 'cluster-1' };
+  answer.value = create(ListMessagesResponseSchema, { joins: [{ position: 105n }], asOf });
+  await timeline.refresh();
+  expect(timeline.joins.value).toHaveLength(1);
+  await read(95n, [90n], 'cluster-2');
+  expect(timeline.joins.value).toEqual([]);
   timeline.close();
 });
 

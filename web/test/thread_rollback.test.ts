@@ -1,9 +1,9 @@
 // Tests that a lagging node cannot roll back the state of an open thread, and that the thread follows a
 // cluster that was restored from a backup.
-import { clone } from '@bufbuild/protobuf';
+import { clone, create } from '@bufbuild/protobuf';
 import { expect, test, vi } from 'vitest';
 
-import { MessageSchema } from '../src/gen/parley/v1/api_pb';
+import { MessageSchema, WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
 import type { OpenThread } from '../src/model/messages/thread_timeline';
 import { until } from './fake_browser';
 import { loaded, TeamFixture } from './team_fixture';
@@ -59,6 +59,18 @@ test("an edit of a thread's first message is not rolled back after its event is 
   await refreshFromOldState();
   isHeld = false;
   expect(thread.firstMessage.value?.body).toBe('edited');
+});
+
+test("a late edit does not replace the newer text of the last reply in a thread's summary", async () => {
+  const { fixture, cluster, server, threadId, thread } = await openThread();
+  const replyId = fixture.post('second edit', { threadId });
+  const lastReplyText = () => thread.firstMessage.value?.thread?.lastReply?.text;
+  await until(() => lastReplyText() === 'second edit');
+  await thread.refresh();
+  const message = { ...server.find(replyId)!, body: 'first edit' };
+  const event = { case: 'messageChanged', value: { message } } as const;
+  thread.apply(create(WatchResponseSchema, { position: cluster.position, event }));
+  expect(lastReplyText()).toBe('second edit');
 });
 
 test('an open thread follows a restored cluster', async () => {

@@ -41,26 +41,28 @@ export class LoadedMessages {
 
   apply(response: WatchResponse): void {
     const { event, position } = response;
+    // If the stream lags, the loaded pages may already include this event and later changes. Applying the event
+    // could then bring back a deleted message, an earlier text or an earlier read state.
+    const isLate = position <= this.lowestPagePosition;
     switch (event.case) {
       case 'message':
-        // Skip a message that was sent before the pages were read. If the stream lags, its event could bring back
-        // a message that has since been deleted.
-        if (position > this.lowestPagePosition) this.add(event.value);
+        if (!isLate) this.add(event.value);
         // Update the thread's summary here and not in `add`. Replies must be counted in log order, and the
         // response to a send can arrive before the event of an earlier reply.
         if (threadIdOf(event.value) !== 0n) this.change((window) => window.withReply(event.value));
         return;
       case 'messageChanged': {
         const { message } = event.value;
-        if (message && this.peer.hasMessage(message)) this.change((window) => window.withChanged(message));
+        if (!isLate && message && this.peer.hasMessage(message))
+          this.change((window) => window.withChanged(message));
         return;
       }
       case 'read':
-        this.markRead(event.value.messageIds);
+        if (!isLate) this.markRead(event.value.messageIds);
         return;
       case 'personalChange': {
         const message = this.all.find(({ id }) => id === markedUnreadBy(response)?.messageId);
-        if (message?.recipientId === this.account && message.senderId !== this.account)
+        if (!isLate && message?.recipientId === this.account && message.senderId !== this.account)
           this.change((window) => window.withRead(new Set([message.id]), false));
         return;
       }
@@ -101,6 +103,10 @@ export class LoadedMessages {
     for (const { position, at, accountIds, count } of joins)
       all.set(position, { position, at: dateOf(at), accountIds, count });
     this.#joins.value = all;
+  }
+
+  clearJoins(): void {
+    this.#joins.value = new Map();
   }
 
   markRead(ids: readonly bigint[]): void {

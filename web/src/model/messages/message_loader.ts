@@ -21,9 +21,11 @@ import {
   kMaxPosition,
   positionAsOf,
   type ClusterReader,
+  type ResponseSource,
 } from '../common/cluster_reader';
 import { errorMessage, toEmptyOutcome } from '../common/outcomes';
 import type { EventHistory } from '../connection/event_feed';
+import { RollbackGuard } from '../connection/rollback_guard';
 import { CachedList } from '../storage/cached_list';
 import type { Store } from '../storage/store';
 import { Excerpt } from './excerpt';
@@ -37,6 +39,11 @@ const kMaxRetryDelay_ms = 6_000;
 // Cached messages are shown only if the first load fails or takes longer than this. Otherwise every conversation
 // would be rendered twice, from the cache and then from the response, which is slow.
 const kCacheFallback_ms = 150;
+
+const sourceOf = ({ asOf }: ListMessagesResponse): ResponseSource => ({
+  position: positionAsOf(asOf),
+  clusterId: clusterIdOf(asOf),
+});
 
 export interface LoaderContext {
   readonly account: bigint;
@@ -66,10 +73,7 @@ export class MessageLoader {
   readonly excerpt: Excerpt;
   #olderToken = '';
   #loads = 0;
-  // The highest log position of any page that was loaded into the main window or an excerpt. Other pages may
-  // be older, and events do not change this value. It is undefined until the first load is complete.
-  #highestPagePosition: bigint | undefined;
-  #clusterId: string | undefined; // The cluster whose log `highestPagePosition` refers to.
+  readonly #guard: RollbackGuard; // Covers the pages of both the main window and the excerpt.
   // True if another reload is needed, because events were missed or a reload was rejected or superseded.
   #isBehind = false;
   #isCatchingUp = false;
@@ -83,6 +87,7 @@ export class MessageLoader {
     private readonly messages: LoadedMessages,
     private readonly options: LoaderOptions,
   ) {
+    this.#guard = new RollbackGuard(context.feed);
     this.excerpt = new Excerpt({
       end: messages.end,
       window: messages.excerpt,
@@ -93,8 +98,7 @@ export class MessageLoader {
       },
     });
     this.#stopCaching = effect(() => {
-      if (messages.end.value !== MessageWindow.empty && this.#highestPagePosition !== undefined)
-        this.#cache?.changed();
+      if (messages.end.value !== MessageWindow.empty && this.#guard.hasLoaded) this.#cache?.changed();
     });
   }
 
@@ -150,8 +154,7 @@ export class MessageLoader {
     // `loaded` returns the messages that this reload must fetch again. It is empty in the first load, even if
     // cached messages are shown, because fetching back to those could mean fetching the many messages that
     // were sent since they were cached.
-    const loaded = (): readonly Message[] =>
-      this.#highestPagePosition === undefined ? [] : this.messages.end.peek().all;
+    const loaded = (): readonly Message[] => (this.#guard.hasLoaded ? this.messages.end.peek().all : []);
     try {
       await this.peer.resolve();
       await this.options.prepare();
@@ -164,14 +167,14 @@ export class MessageLoader {
         const page = await this.page({ pageToken, pageSize: Math.min(wanted, kMaxPageSize) });
         if (isSuperseded()) return this.#onSuperseded();
         asOf = minPosition(asOf, positionAsOf(page.asOf));
-        if (this.#isRollback(asOf, clusterIdOf(page.asOf))) return this.#keepLoaded();
+        if (this.#isRollback({ ...sourceOf(page), position: asOf })) return this.#keepLoaded();
         pages.push(page);
         newestFirst.push(...page.messages);
         pageToken = page.nextPageToken;
         const lacksLoaded = (newestFirst.at(-1)?.id ?? 0n) > (loaded()[0]?.id ?? kMaxPosition);
         wanted = lacksLoaded ? kMaxPageSize : this.options.missingUnread(newestFirst);
       } while (pageToken !== '' && wanted > 0);
-      const isFirst = this.#highestPagePosition === undefined;
+      const isFirst = !this.#guard.hasLoaded;
       const { startId = kMaxPosition } = this.options;
       const needsExcerpt = isFirst && pageToken !== '' && startId < (newestFirst.at(-1)?.id ?? 0n);
       const around = needsExcerpt ? await this.excerpt.fetch(startId) : undefined;
@@ -190,13 +193,14 @@ export class MessageLoader {
   }
 
   apply(event: WatchResponse): void {
+    this.#guard.recordEvent(event);
     this.messages.apply(event);
   }
 
   // If a lagging node returns older data, the excerpt keeps its messages and another reload is scheduled.
   #reloadExcerpt(): Promise<void> {
-    return this.excerpt.reload(({ asOf }) => {
-      const isRollback = this.#isRollback(positionAsOf(asOf), clusterIdOf(asOf));
+    return this.excerpt.reload((page) => {
+      const isRollback = this.#isRollback(sourceOf(page));
       if (isRollback) void this.#catchUp();
       return !isRollback;
     });
@@ -249,21 +253,23 @@ export class MessageLoader {
 
   #onPage(page: ListMessagesResponse): void {
     this.#recordPage(page);
-    this.#applyLaterEvents(positionAsOf(page.asOf));
+    this.#applyLaterEvents(sourceOf(page));
   }
 
-  #recordPage({ joins, asOf }: ListMessagesResponse): void {
-    this.messages.addJoins(joins);
-    const position = positionAsOf(asOf);
-    this.messages.lowestPagePosition = minPosition(this.messages.lowestPagePosition, position);
-    if (clusterIdOf(asOf) !== this.#clusterId) return;
-    if (this.#highestPagePosition !== undefined && position > this.#highestPagePosition)
-      this.#highestPagePosition = position;
+  #recordPage(page: ListMessagesResponse): void {
+    const source = sourceOf(page);
+    this.messages.addJoins(page.joins);
+    this.messages.lowestPagePosition = minPosition(this.messages.lowestPagePosition, source.position);
+    this.#guard.recordPage(source);
   }
 
-  #applyLaterEvents(asOf: bigint): void {
-    for (const event of this.context.feed.since(asOf)) this.apply(event);
-    if (!this.context.feed.hasAllSince(asOf)) void this.#catchUp();
+  #applyLaterEvents({ position, clusterId }: ResponseSource): void {
+    const { feed } = this.context;
+    // A restored cluster can answer before the feed has noticed the restore. The buffered events would then bring
+    // back messages that the restore lost. The timeline is reloaded when the feed moves to the restored cluster.
+    if (clusterId !== feed.clusterId) return;
+    for (const event of feed.since(position)) this.apply(event);
+    if (!feed.hasAllSince(position)) void this.#catchUp();
   }
 
   // Keeps reloading, with growing pauses, until a node returns a response that is up to date. The outdated
@@ -286,16 +292,10 @@ export class MessageLoader {
     return true;
   }
 
-  // Whether using a response from position `asOf` could undo a change from a loaded page or an applied event.
-  // If all events after `asOf` are buffered, the response is rejected only while a newer page is ahead of the
-  // feed. So a retry at an up-to-date node succeeds. A response from a different cluster, such as a restored
-  // one, is always accepted, because the positions of two clusters cannot be compared.
-  #isRollback(asOf: bigint, clusterId: string): boolean {
-    const { feed } = this.context;
-    const highest = this.#highestPagePosition;
-    if (highest === undefined || clusterId !== this.#clusterId) return false;
-    if (feed.hasAllSince(asOf)) return asOf < highest && !feed.hasReached(highest);
-    return asOf <= highest || feed.hasDiscardedSince(asOf);
+  // The effect of every event on the messages can be computed, so a response is complete if all later events are
+  // buffered.
+  #isRollback(source: ResponseSource): boolean {
+    return this.#guard.isRollback({ ...source, isComplete: this.context.feed.hasAllSince(source.position) });
   }
 
   #keepLoaded(): true {
@@ -320,14 +320,14 @@ export class MessageLoader {
     const response = pages.flatMap(({ messages }) => messages).reverse();
     const olderToken = pages.at(-1)?.nextPageToken ?? '';
     // A cluster that was restored from a backup has a new id, and may lack the newest messages and positions.
-    const clusterId = clusterIdOf(pages[0]?.asOf);
-    const isSameCluster = clusterId === this.#clusterId;
+    const source = { position: asOf, clusterId: clusterIdOf(pages[0]?.asOf) };
+    const isSameCluster = this.#guard.isSameCluster(source.clusterId);
     const all = isSameCluster ? [...response, ...this.#newerThan(response, asOf)] : response;
     // In the first load, start from an empty window. Otherwise the range of the cached messages would decide
     // which of the new messages are shown.
-    const before = this.#highestPagePosition === undefined ? MessageWindow.empty : end.peek();
-    if (!isSameCluster) this.#highestPagePosition = asOf;
-    this.#clusterId = clusterId;
+    const before = this.#guard.hasLoaded ? end.peek() : MessageWindow.empty;
+    if (!isSameCluster) this.messages.clearJoins();
+    this.#guard.recordLoad(source);
     this.messages.lowestPagePosition = asOf;
     for (const page of pages) this.#recordPage(page);
     end.value = before.replacedBy(all, olderToken !== '');
@@ -337,7 +337,7 @@ export class MessageLoader {
     const newest = all.at(-1);
     if (newest) this.peer.conversationId.value = newest.conversationId;
     this.#isBehind = false;
-    this.#applyLaterEvents(asOf);
+    this.#applyLaterEvents(source);
   }
 
   // Returns the loaded messages that are newer than the response, so that they are kept when the response
