@@ -90,6 +90,19 @@ export default ts.config(
   layer(['src/model/**'], ['**/ui/**', 'preact', 'preact/*']),
   layer(['src/ui/**'], ['**/api/**', '**/gen/**', '@connectrpc/*', '@bufbuild/*']),
   {
+    files: ['src/model/**'],
+    rules: {
+      // A constructor is exempt, because it has no form with `#`.
+      'no-restricted-syntax': [
+        'error',
+        {
+          selector: '[accessibility="private"]:not([kind="constructor"])',
+          message: 'Write a private member as #name.',
+        },
+      ],
+    },
+  },
+  {
     files: ['src/ui/**'],
     rules: {
       'no-restricted-globals': [

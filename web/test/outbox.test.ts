@@ -464,14 +464,13 @@ const sendWithOtherTab = async (
   otherTabChange: (entry: OutboxEntry) => OutboxEntry,
   mayTry = signal(true),
 ): Promise<Outbox> => {
-  const inner = await openStore(undefined);
+  const store = await openStore(undefined);
+  const update = store.update.bind(store);
   let updates = 0;
-  const store: Store = Object.assign(Object.create(inner) as Store, {
-    async update(...[sequence, change]: Parameters<Store['update']>) {
-      if (++updates === number) await inner.update(sequence, otherTabChange);
-      return inner.update(sequence, change);
-    },
-  });
+  store.update = async (sequence, change) => {
+    if (++updates === number) await update(sequence, otherTabChange);
+    return update(sequence, change);
+  };
   const { origin } = cluster.node(0);
   const caller = new FailoverCaller(new Nodes(origin), cluster.transport, new RequestIds());
   caller.token = 'token-alice';

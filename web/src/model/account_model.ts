@@ -74,23 +74,25 @@ export class AccountModel implements FeedHandler {
   readonly team: Team;
   readonly list: ConversationRows;
   readonly readState: ReadState;
-  private readonly rooms: RoomList;
-  private readonly activity: ActivityModel;
-  private readonly preferences: StoredPreferences;
-  private readonly typing: TypingIndicators;
+  readonly #rooms: RoomList;
+  readonly #activity: ActivityModel;
+  readonly #preferences: StoredPreferences;
+  readonly #typing: TypingIndicators;
   readonly #profiles: Profiles;
   readonly #linked: LinkedMessages;
   readonly #files: ClusterFiles;
   readonly #tabs: TabGroup;
-  private readonly reader: ClusterReader;
+  readonly #reader: ClusterReader;
   readonly #notifier: Notifier;
   readonly #timelines = new Set<ConversationTimeline>();
   readonly #lifetime = new AbortController();
   readonly #timers = new Map<List | 'all', ReturnType<typeof setTimeout>>();
   readonly #toRefresh = new Set<List>();
   #reloads = 0;
+  readonly #context: AccountContext;
 
-  constructor(private readonly context: AccountContext) {
+  constructor(context: AccountContext) {
+    this.#context = context;
     const { platform, caller, store, account } = context;
     // If the store is private to this tab, no other tab can send its messages, so this tab must be its own
     // leader.
@@ -105,27 +107,28 @@ export class AccountModel implements FeedHandler {
     caller.onNoResponse = () => {
       this.feed.onNoResponse();
     };
-    this.reader = new ClusterReader(caller, () => this.feed.isReadOnly);
-    this.unread = new UnreadCounts(this.reader, account, this.feed, store);
+    this.#reader = new ClusterReader(caller, () => this.feed.isReadOnly);
+    this.unread = new UnreadCounts(this.#reader, account, this.feed, store);
     this.outbox = this.#createOutbox();
     this.conversations = this.#createConversations();
     this.readState = this.#createReadState();
-    const { reader, feed, readState } = this;
+    const { feed, readState } = this;
+    const reader = this.#reader;
     const lifetime = this.#lifetime.signal;
     const shared = { caller, reader, store, account, feed, lifetime, listed: messageLister(account) };
-    this.rooms = new RoomList({
+    this.#rooms = new RoomList({
       ...shared,
       entries: () => this.outbox.entries.value,
       localReadPositions: () => readState.rooms.seen.value,
     });
-    this.activity = new ActivityModel({ ...shared, readState });
-    this.preferences = new StoredPreferences({
+    this.#activity = new ActivityModel({ ...shared, readState });
+    this.#preferences = new StoredPreferences({
       ...shared,
-      isMuted: (id) => this.rooms.membership(id)?.muted ?? false,
+      isMuted: (id) => this.#rooms.membership(id)?.muted ?? false,
     });
-    this.typing = new TypingIndicators(
+    this.#typing = new TypingIndicators(
       caller,
-      () => feed.mayWrite.peek() && this.activity.isAvailable.peek(),
+      () => feed.mayWrite.peek() && this.#activity.isAvailable.peek(),
     );
     this.#profiles = new Profiles(caller, reader, store, account, this.#onName.bind(this));
     this.#linked = new LinkedMessages(caller, account);
@@ -136,16 +139,14 @@ export class AccountModel implements FeedHandler {
       (key) => this.outbox.uploads.sentBytes.value.get(key) ?? 0,
     );
     this.drafts = new Drafts(platform.keyValue, account.toString());
-    const { rooms, conversations, activity, preferences, drafts } = this;
-    const unread = this.unread.counts;
     this.list = new ConversationRows({
       account,
-      rooms,
-      conversations,
-      unread,
-      activity,
-      preferences,
-      drafts,
+      rooms: this.#rooms,
+      conversations: this.conversations,
+      unread: this.unread.counts,
+      activity: this.#activity,
+      preferences: this.#preferences,
+      drafts: this.drafts,
     });
     this.team = this.#createTeam();
     this.#notifier = this.#createNotifier();
@@ -159,9 +160,9 @@ export class AccountModel implements FeedHandler {
 
   #createConversations(): Conversations {
     return new Conversations({
-      reader: this.reader,
-      store: this.context.store,
-      account: this.context.account,
+      reader: this.#reader,
+      store: this.#context.store,
+      account: this.#context.account,
       feed: this.feed,
       onIncomplete: () => this.#refreshLater('conversations'),
       unread: () => this.unread.counts.value,
@@ -171,8 +172,8 @@ export class AccountModel implements FeedHandler {
 
   #createReadState(): ReadState {
     return new ReadState({
-      caller: this.context.caller,
-      isEnabled: this.context.settings.markRead,
+      caller: this.#context.caller,
+      isEnabled: this.#context.settings.markRead,
       mayWrite: this.feed.mayWrite,
       lifetime: this.#lifetime.signal,
       onDirectRead: (ids) => {
@@ -182,29 +183,29 @@ export class AccountModel implements FeedHandler {
   }
 
   #createTeam(): Team {
-    const { caller, account } = this.context;
+    const { caller, account } = this.#context;
     const loadRooms = () => this.#loadList('rooms');
     // Returns whether the user is a member of the room. If the room is not in the room list, reloads the list
     // first, because a link can be opened before the list has loaded, or before the event for the user's join
     // has arrived.
     const isMember = async (roomId: bigint): Promise<boolean> => {
-      if (!this.rooms.membership(roomId)) await loadRooms();
-      return this.rooms.membership(roomId) !== undefined;
+      if (!this.#rooms.membership(roomId)) await loadRooms();
+      return this.#rooms.membership(roomId) !== undefined;
     };
     return {
       me: account,
       files: this.#files,
       people: this.#profiles,
-      rooms: createRooms(caller, this.reader, this.rooms, this.#profiles, loadRooms),
-      messages: createMessages(caller, this.reader, account, isMember, this.#linked),
-      activity: this.activity,
-      preferences: this.preferences,
-      saved: this.preferences.saved,
+      rooms: createRooms(caller, this.#reader, this.#rooms, this.#profiles, loadRooms),
+      messages: createMessages(caller, this.#reader, account, isMember, this.#linked),
+      activity: this.#activity,
+      preferences: this.#preferences,
+      saved: this.#preferences.saved,
     };
   }
 
   #createNotifier(): Notifier {
-    const { platform, account, settings, plainText } = this.context;
+    const { platform, account, settings, plainText } = this.#context;
     return new Notifier({
       notifications: platform.notifications,
       tabs: this.#tabs,
@@ -214,9 +215,9 @@ export class AccountModel implements FeedHandler {
       plainText,
       unread: this.unread.counts,
       rows: this.list.rows,
-      isLoaded: () => this.unread.isLoaded.value && this.rooms.isLoaded.value,
-      activity: this.activity,
-      preferences: this.preferences,
+      isLoaded: () => this.unread.isLoaded.value && this.#rooms.isLoaded.value,
+      activity: this.#activity,
+      preferences: this.#preferences,
       people: this.#profiles,
     });
   }
@@ -226,9 +227,9 @@ export class AccountModel implements FeedHandler {
     const { signal } = this.#lifetime;
     const isIncomplete = computed(
       () =>
-        this.rooms.isLoaded.value &&
-        [...this.unread.counts.value.keys(), ...this.preferences.favorites.value].some(
-          (id) => this.conversations.mayLoadLater(id) && !this.rooms.membership(id),
+        this.#rooms.isLoaded.value &&
+        [...this.unread.counts.value.keys(), ...this.#preferences.favorites.value].some(
+          (id) => this.conversations.mayLoadLater(id) && !this.#rooms.membership(id),
         ),
     );
     let isLoading = false;
@@ -247,7 +248,7 @@ export class AccountModel implements FeedHandler {
   }
 
   #createOutbox(): Outbox {
-    const { caller, store, account } = this.context;
+    const { caller, store, account } = this.#context;
     return new Outbox({
       store,
       caller,
@@ -265,18 +266,18 @@ export class AccountModel implements FeedHandler {
     for (const timeline of [...this.#timelines]) timeline.close();
     this.conversations.close();
     this.unread.close();
-    this.rooms.close();
+    this.#rooms.close();
     this.#profiles.close();
     this.#files.close();
     this.feed.close();
     this.outbox.close();
     this.readState.close();
-    this.typing.close();
+    this.#typing.close();
     this.#notifier.close();
     this.drafts.close();
     this.#tabs.close();
-    this.context.caller.onNodeFailed = () => undefined;
-    this.context.caller.onNoResponse = () => undefined;
+    this.#context.caller.onNodeFailed = () => undefined;
+    this.#context.caller.onNoResponse = () => undefined;
   }
 
   open(peer: Peer, options?: OpenOptions): ConversationTimeline {
@@ -294,27 +295,27 @@ export class AccountModel implements FeedHandler {
   }
 
   get #timelineClasses(): Timelines {
-    const classes = this.context.timelines();
+    const classes = this.#context.timelines();
     if (!classes) throw new Error('a timeline was opened before its code was downloaded');
     return classes;
   }
 
   get #timelineContext(): TimelineContext {
-    const { account, caller, store } = this.context;
-    const { reader, feed, outbox, conversations, rooms, readState, activity, drafts, typing } = this;
+    const { account, caller, store } = this.#context;
+    const { feed, outbox, conversations, readState, drafts } = this;
     return {
       account,
       caller,
       store,
-      reader,
       feed,
       outbox,
       conversations,
-      rooms,
       readState,
-      activity,
       drafts,
-      typing,
+      reader: this.#reader,
+      rooms: this.#rooms,
+      activity: this.#activity,
+      typing: this.#typing,
       unread: () => this.unread.counts.peek(),
       trayOf: (draftName) => this.#files.trayOf(draftName),
       onClose: (closed) => this.#timelines.delete(closed),
@@ -327,15 +328,15 @@ export class AccountModel implements FeedHandler {
     batch(() => {
       if (this.conversations.apply(event)) this.#refresh('conversations');
       if (this.unread.apply(event)) this.#refresh('unread');
-      if (this.rooms.apply(event)) this.#refresh('rooms');
+      if (this.#rooms.apply(event)) this.#refresh('rooms');
       this.#profiles.apply(event);
       this.#linked.apply(event);
       this.readState.apply(event);
-      this.activity.apply(event);
-      this.preferences.apply(event);
+      this.#activity.apply(event);
+      this.#preferences.apply(event);
       for (const timeline of this.#timelines) timeline.apply(event);
       const { case: kind, value } = event.event;
-      if (kind === 'message') this.typing.onMessage(value);
+      if (kind === 'message') this.#typing.onMessage(value);
       if (kind === 'personalChange' && value.kind === PersonalChangeKind.HISTORY_IMPORTED) this.#reloadSoon();
       this.#applyErasure(event);
       if (kind === 'messageChanged' && value.message && changesText(value))
@@ -355,11 +356,11 @@ export class AccountModel implements FeedHandler {
   }
 
   onTyping(notice: TypingNotice): void {
-    if (notice.accountId !== this.context.account) this.typing.onTyping(notice);
+    if (notice.accountId !== this.#context.account) this.#typing.onTyping(notice);
   }
 
   onSessionEnd(): void {
-    this.context.onSessionEnd();
+    this.#context.onSessionEnd();
   }
 
   // Reloads all lists, and retries until they are current up to position `notBefore` or later. The first reload also
@@ -372,15 +373,15 @@ export class AccountModel implements FeedHandler {
           const [unread, conversations, rooms] = await Promise.all([
             this.unread.load(),
             this.conversations.load(),
-            this.rooms.load(),
+            this.#rooms.load(),
           ]);
           const asOf = minPosition(minPosition(unread.position, conversations.position), rooms.position);
           if (reload !== this.#reloads || this.#lifetime.signal.aborted) return;
           if (asOf >= notBefore && this.feed.hasAllSince(asOf)) {
             this.feed.startAt(asOf, unread.clusterId);
             this.readState.forgetConfirmed();
-            this.activity.restart(asOf);
-            this.preferences.restart(asOf);
+            this.#activity.restart(asOf);
+            this.#preferences.restart(asOf);
             this.#linked.clear();
             this.#expireMessageCache();
             for (const timeline of this.#timelines) {
@@ -403,7 +404,7 @@ export class AccountModel implements FeedHandler {
 
   #onName({ accountId, name, gone }: Profile, oldName: string | undefined): void {
     if (this.#lifetime.signal.aborted) return;
-    if (accountId === this.context.account) this.context.onOwnName(name);
+    if (accountId === this.#context.account) this.#context.onOwnName(name);
     if (oldName === undefined) return;
     this.#discardCopies();
     // The old name of a deleted account may already belong to another account, whose drafts must stay.
@@ -426,7 +427,7 @@ export class AccountModel implements FeedHandler {
   // Names and texts are copied into quotes, previews, activity items and cached pages. After a rename or an erasure,
   // this replaces them all instead of searching for the affected ones.
   #discardCopies(): void {
-    this.context.platform.keyValue.set(this.#cacheTimeKey, null);
+    this.#context.platform.keyValue.set(this.#cacheTimeKey, null);
     this.#reloadSoon();
   }
 
@@ -438,7 +439,7 @@ export class AccountModel implements FeedHandler {
       platform: { keyValue },
       store,
       account,
-    } = this.context;
+    } = this.#context;
     if (Math.abs(Date.now() - Number(keyValue.get(this.#cacheTimeKey))) < kMessageCacheLifetime_ms) return;
     store
       .clearCache(account.toString(), true)
@@ -446,7 +447,7 @@ export class AccountModel implements FeedHandler {
   }
 
   get #cacheTimeKey(): string {
-    return `parley.cacheClearedAt.${this.context.account.toString()}`;
+    return `parley.cacheClearedAt.${this.#context.account.toString()}`;
   }
 
   // Reloads everything, for changes that their events do not describe in full, such as imported messages. The delay
@@ -472,7 +473,8 @@ export class AccountModel implements FeedHandler {
 
   // Loads a list, and schedules a retry if the load fails or is incomplete.
   async #loadList(list: List): Promise<void> {
-    const reading: Promise<LoadResult> = this[list].load();
+    const lists = { conversations: this.conversations, unread: this.unread, rooms: this.#rooms };
+    const reading: Promise<LoadResult> = lists[list].load();
     const isComplete = await reading.then(
       (read) => read.isComplete,
       () => false,

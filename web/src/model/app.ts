@@ -48,10 +48,10 @@ export function createApp(helpers: AppHelpers, platform: Platform = browserPlatf
 
 class ParleyApp implements RunningApp {
   readonly #nodes: Nodes;
-  private readonly caller: FailoverCaller;
-  private readonly sessionManager: SessionManager;
+  readonly #caller: FailoverCaller;
+  readonly #sessionManager: SessionManager;
   readonly #account = signal<AccountModel | undefined>(undefined);
-  private readonly lifetime = new AbortController();
+  readonly #lifetime = new AbortController();
   readonly #stops: (() => void)[] = [];
   readonly #store: Promise<Store>;
   #loadedIntegrations: Integrations | undefined;
@@ -68,14 +68,15 @@ class ParleyApp implements RunningApp {
   readonly totalUnread = computed(() => this.#account.value?.list.totalUnread.value ?? 0);
   readonly team = computed(() => this.#account.value?.team);
   readonly queuedCount = computed(() => this.#account.value?.outbox.waiting.value ?? 0);
+  readonly #platform: Platform;
+  readonly #helpers: AppHelpers;
 
-  constructor(
-    private readonly platform: Platform,
-    private readonly helpers: AppHelpers,
-  ) {
+  constructor(platform: Platform, helpers: AppHelpers) {
+    this.#platform = platform;
+    this.#helpers = helpers;
     this.#nodes = new Nodes(platform.origin, readJson<string[]>(platform.keyValue, kNodesKey, []));
-    this.caller = new FailoverCaller(this.#nodes, (origin) => platform.transport(origin), new RequestIds());
-    this.caller.isOnline = () => platform.isOnline();
+    this.#caller = new FailoverCaller(this.#nodes, (origin) => platform.transport(origin), new RequestIds());
+    this.#caller.isOnline = () => platform.isOnline();
     this.#store = openStore(platform.indexedDB);
     this.settings = {
       markRead: setting(platform.keyValue, 'parley.markRead', true, this.#stops),
@@ -94,7 +95,7 @@ class ParleyApp implements RunningApp {
       skinTone: setting(platform.keyValue, 'parley.skinTone', 0, this.#stops),
     };
     this.notifications = platform.notifications;
-    this.sessionManager = new SessionManager(platform.keyValue, this.caller, async (account, scope) => {
+    this.#sessionManager = new SessionManager(platform.keyValue, this.#caller, async (account, scope) => {
       const store = await this.#store;
       await store.clearCache(account).catch(ignoreDatabaseError);
       forgetDrafts(platform.keyValue, account, scope === 'everything');
@@ -103,19 +104,19 @@ class ParleyApp implements RunningApp {
           await store.update(entry.sequence, () => undefined).catch(ignoreDatabaseError);
       }
     });
-    this.session = this.sessionManager.session;
-    this.access = createAccess(this.caller, this.session, (chatName) =>
-      adminOnDemand(async () => (await helpers.loadRarelyUsed())?.createAdmin(this.caller, chatName)),
+    this.session = this.#sessionManager.session;
+    this.access = createAccess(this.#caller, this.session, (chatName) =>
+      adminOnDemand(async () => (await helpers.loadRarelyUsed())?.createAdmin(this.#caller, chatName)),
     );
     void this.#store.then((store) => {
-      if (!this.lifetime.signal.aborted) this.#start(store);
+      if (!this.#lifetime.signal.aborted) this.#start(store);
     });
   }
 
   close(): void {
-    this.lifetime.abort();
+    this.#lifetime.abort();
     this.#account.peek()?.close();
-    this.sessionManager.close();
+    this.#sessionManager.close();
     for (const stop of this.#stops) stop();
   }
 
@@ -131,27 +132,27 @@ class ParleyApp implements RunningApp {
   }
 
   register(name: string, password: string, invitation = ''): Promise<Outcome> {
-    return this.sessionManager.register(name, password, invitation);
+    return this.#sessionManager.register(name, password, invitation);
   }
   logIn(name: string, password: string): Promise<Outcome<PendingLogin | undefined>> {
-    return this.sessionManager.logIn(name, password);
+    return this.#sessionManager.logIn(name, password);
   }
   async logOut(): Promise<Outcome> {
     const readState = this.#account.peek()?.readState;
     if (readState?.isPending) await Promise.race([readState.flush(), pause(kFlushTimeout_ms)]);
-    return this.sessionManager.logOut();
+    return this.#sessionManager.logOut();
   }
   changePassword(oldPassword: string, newPassword: string): Promise<Outcome> {
-    return this.sessionManager.changePassword(oldPassword, newPassword);
+    return this.#sessionManager.changePassword(oldPassword, newPassword);
   }
   deleteAccount(password: string): Promise<Outcome> {
-    return this.sessionManager.deleteAccount(password);
+    return this.#sessionManager.deleteAccount(password);
   }
 
   searchPeople(typed: string): PeopleSearch {
-    const reader = new ClusterReader(this.caller, () => this.#account.peek()?.feed.isReadOnly ?? false);
+    const reader = new ClusterReader(this.#caller, () => this.#account.peek()?.feed.isReadOnly ?? false);
     return searchOnDemand(async () => {
-      const parts = await this.helpers.loadRarelyUsed();
+      const parts = await this.#helpers.loadRarelyUsed();
       return parts && new parts.UserSearch(reader, typed);
     });
   }
@@ -172,28 +173,27 @@ class ParleyApp implements RunningApp {
 
   cluster() {
     return clusterOnDemand(async () => {
-      const parts = await this.helpers.loadRarelyUsed();
-      return parts && new parts.ClusterStatusPoller(this.caller, (status) => this.#saveNodes(status));
+      const parts = await this.#helpers.loadRarelyUsed();
+      return parts && new parts.ClusterStatusPoller(this.#caller, (status) => this.#saveNodes(status));
     });
   }
 
   async integrations(): Promise<Outcome<Integrations>> {
-    const parts = await this.helpers.loadRarelyUsed();
-    const { platform, caller, lifetime } = this;
-    if (!parts || lifetime.signal.aborted) return kNotLoaded;
+    const parts = await this.#helpers.loadRarelyUsed();
+    if (!parts || this.#lifetime.signal.aborted) return kNotLoaded;
     this.#loadedIntegrations ??= parts.createIntegrations({
       app: this,
-      platform,
-      caller,
-      lifetime: lifetime.signal,
+      platform: this.#platform,
+      caller: this.#caller,
+      lifetime: this.#lifetime.signal,
     });
     return { ok: true, value: this.#loadedIntegrations };
   }
 
   async logins(): Promise<Outcome<Logins>> {
-    const parts = await this.helpers.loadRarelyUsed();
-    const { platform, caller, sessionManager: sessions } = this;
-    return parts ? { ok: true, value: parts.createLogins({ platform, caller, sessions }) } : kNotLoaded;
+    const parts = await this.#helpers.loadRarelyUsed();
+    const context = { platform: this.#platform, caller: this.#caller, sessions: this.#sessionManager };
+    return parts ? { ok: true, value: parts.createLogins(context) } : kNotLoaded;
   }
 
   #start(store: Store): void {
@@ -216,44 +216,44 @@ class ParleyApp implements RunningApp {
         if (this.settings.pushAccount.value !== '') untracked(() => void this.integrations());
       }),
     );
-    this.sessionManager.loadStoredSession();
+    this.#sessionManager.loadStoredSession();
   }
 
   #signIn(store: Store, account: bigint): AccountModel {
     void this.#discoverNodes();
     void this.access.chatInfo();
     return new AccountModel({
-      platform: this.platform,
-      caller: this.caller,
+      platform: this.#platform,
+      caller: this.#caller,
       store,
       account,
       settings: this.settings,
-      plainText: this.helpers.plainText,
-      timelines: this.helpers.timelines,
+      plainText: this.#helpers.plainText,
+      timelines: this.#helpers.timelines,
       onStatus: (status) => this.#saveNodes(status),
-      onOwnName: (name) => this.sessionManager.setName(name),
-      onSessionEnd: () => this.sessionManager.end('Your session has ended. Please log in again.'),
+      onOwnName: (name) => this.#sessionManager.setName(name),
+      onSessionEnd: () => this.#sessionManager.end('Your session has ended. Please log in again.'),
     });
   }
 
   // Polls GetStatus until the HTTP address of every node is known.
   async #discoverNodes(): Promise<void> {
-    while (!this.lifetime.signal.aborted && this.caller.token !== undefined) {
+    while (!this.#lifetime.signal.aborted && this.#caller.token !== undefined) {
       try {
-        const status = await this.caller.read(ClusterService.method.getStatus, {});
+        const status = await this.#caller.read(ClusterService.method.getStatus, {});
         this.#saveNodes(status);
         if (status.nodes.every((node) => node.httpAddr !== '')) return;
       } catch {
         // Retry after the pause.
       }
-      await pause(kNodeDiscoveryInterval_ms, this.lifetime.signal);
+      await pause(kNodeDiscoveryInterval_ms, this.#lifetime.signal);
     }
   }
 
   #saveNodes(status: GetStatusResponse): void {
     this.#nodes.update(status.nodes.map((node) => node.httpAddr));
     const origins = JSON.stringify(this.#nodes.origins());
-    if (this.platform.keyValue.get(kNodesKey) !== origins) this.platform.keyValue.set(kNodesKey, origins);
+    if (this.#platform.keyValue.get(kNodesKey) !== origins) this.#platform.keyValue.set(kNodesKey, origins);
   }
 }
 

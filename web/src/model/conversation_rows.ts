@@ -25,7 +25,7 @@ export interface RowsContext {
 export class ConversationRows {
   readonly rows = stableList(
     () =>
-      [...this.context.rooms.rows.value, ...this.context.conversations.rows.value].map((row) =>
+      [...this.#context.rooms.rows.value, ...this.#context.conversations.rows.value].map((row) =>
         this.#complete(row),
       ),
     ({ key }) => key,
@@ -33,17 +33,20 @@ export class ConversationRows {
   // The counts of direct conversations come from `context.unread` and not from the rows, because a
   // conversation on a page that is not loaded has no row.
   readonly totalUnread = computed(() => {
-    const { unread, preferences } = this.context;
+    const { unread, preferences } = this.#context;
     let total = 0;
     for (const [id, count] of unread.value) if (preferences.levelOf(id) !== 'nothing') total += count;
     for (const { room, level, forMe } of this.rows.value) if (room && level !== 'nothing') total += forMe;
     return total;
   });
+  readonly #context: RowsContext;
 
-  constructor(private readonly context: RowsContext) {}
+  constructor(context: RowsContext) {
+    this.#context = context;
+  }
 
   #complete(row: BasicRow): ConversationRow {
-    const { preferences, drafts, account } = this.context;
+    const { preferences, drafts, account } = this.#context;
     const { id = 0n, room } = row;
     const level = preferences.levelOf(id, room);
     const common = {
@@ -67,7 +70,7 @@ export class ConversationRows {
   // from the room list. If the cluster's state format has no activity yet, returns the number of unread
   // mentions instead.
   #activityCount(room: Room): number {
-    const { activity, rooms } = this.context;
+    const { activity, rooms } = this.#context;
     if (!activity.isAvailable.value) return room.mentions;
     if (activity.isLoaded.value) return activity.countsByRoom.value.get(room.id) ?? 0;
     return rooms.membership(room.id)?.activityCount ?? 0;

@@ -58,8 +58,10 @@ export class Notifier {
   readonly #stopWatching: () => void;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #sounded_ms = 0;
+  readonly #context: NotifierContext;
 
-  constructor(private readonly context: NotifierContext) {
+  constructor(context: NotifierContext) {
+    this.#context = context;
     const { tabs, notifications } = context;
     tabs.listen((message) => {
       if (message.kind !== 'in_front') return;
@@ -79,7 +81,7 @@ export class Notifier {
     clearTimeout(this.#timer);
     this.#waiting.clear();
     this.#stopWatching();
-    this.context.notifications.close(() => true);
+    this.#context.notifications.close(() => true);
   }
 
   apply(response: WatchResponse): void {
@@ -94,7 +96,7 @@ export class Notifier {
   }
 
   #onEdited(message: Message, position: bigint): void {
-    const { account, tabs, notifications, plainText, settings } = this.context;
+    const { account, tabs, notifications, plainText, settings } = this.#context;
     const awaiting = this.#awaitingItem.get(message.id);
     if (awaiting) awaiting.message = message;
     const candidate = this.#waiting.get(message.id);
@@ -110,16 +112,16 @@ export class Notifier {
       this.#waiting.delete(id);
       this.#awaitingItem.delete(id);
     }
-    if (this.context.tabs.isLeader.peek())
-      this.context.notifications.close(({ messageId }) => ids.includes(messageId));
+    if (this.#context.tabs.isLeader.peek())
+      this.#context.notifications.close(({ messageId }) => ids.includes(messageId));
   }
 
   #rowOf({ roomId }: Message): ConversationRow | undefined {
-    return this.context.rows.peek().find(({ room }) => room?.id === roomId);
+    return this.#context.rows.peek().find(({ room }) => room?.id === roomId);
   }
 
   #mayNotify(message: Message): boolean {
-    const { account } = this.context;
+    const { account } = this.#context;
     if (message.senderId === account) return false;
     if (message.roomId === 0n) return !message.read;
     const isForMe = mentions(message, account) || repliesTo(message, account) || threadIdOf(message) !== 0n;
@@ -127,7 +129,7 @@ export class Notifier {
   }
 
   #add(candidate: Candidate): void {
-    const { tabs, notifications } = this.context;
+    const { tabs, notifications } = this.#context;
     if (notifications.isInForeground()) {
       tabs.post({ kind: 'in_front' });
     } else if (tabs.isLeader.peek() && !this.#isReplayed(candidate)) {
@@ -141,21 +143,21 @@ export class Notifier {
   // may be wrong.
   #isReplayed({ message, editedAt }: Candidate): boolean {
     const at = dateOf(editedAt === undefined ? message.sentAt : message.details?.editedAt);
-    return this.context.feed.mayReplay && Date.now() - Number(at) > kReplayAge_ms;
+    return this.#context.feed.mayReplay && Date.now() - Number(at) > kReplayAge_ms;
   }
 
   // The conversations that still have something unread for which the user wants notifications.
   #unreadIds(): bigint[] {
-    const rooms = this.context.rows.value.flatMap(({ room, level, unread, forMe }) =>
+    const rooms = this.#context.rows.value.flatMap(({ room, level, unread, forMe }) =>
       room && (forMe > 0 || (level === 'all' && unread > 0)) ? room.id : [],
     );
-    return [...rooms, ...[...this.context.unread.value].flatMap(([id, count]) => (count > 0 ? id : []))];
+    return [...rooms, ...[...this.#context.unread.value].flatMap(([id, count]) => (count > 0 ? id : []))];
   }
 
   // Returns why a message deserves a notification: as an activity item, or as one of the messages of its
   // conversation. Returns undefined if it deserves none, or has been read meanwhile.
   #reasonFor({ message, editedAt }: Candidate): 'activity' | 'conversation' | undefined {
-    const { account, activity, preferences, unread } = this.context;
+    const { account, activity, preferences, unread } = this.#context;
     const id = message.conversationId;
     if (message.roomId === 0n) {
       if (preferences.levelOf(id) === 'nothing' || !unread.peek().get(id)) return undefined;
@@ -182,7 +184,7 @@ export class Notifier {
   async #flush(): Promise<void> {
     this.#timer = undefined;
     const due = [...this.#waiting.values()];
-    await this.context.activity.settled();
+    await this.#context.activity.settled();
     // Choose one message per conversation: the newest activity item, or else the newest message.
     const chosen = new Map<bigint, { candidate: Candidate; isActivity: boolean }>();
     for (const candidate of due) {
@@ -210,7 +212,7 @@ export class Notifier {
   }
 
   async #notify(candidate: Candidate, isActivity: boolean): Promise<void> {
-    const { notifications, settings, preferences, people, account, plainText } = this.context;
+    const { notifications, settings, preferences, people, account, plainText } = this.#context;
     const { message } = candidate;
     const body = lastLine(await plainText(message.body));
     // The message may have been edited or deleted while its text was being converted.

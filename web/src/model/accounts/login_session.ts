@@ -27,15 +27,21 @@ export const accountIdOf = (session: Session): bigint | undefined =>
 export class SessionManager {
   readonly #current = signal<Session>({ kind: 'loading' });
   readonly #stop: () => void;
+  readonly #keyValue: KeyValueStore;
+  readonly #caller: FailoverCaller;
+  readonly #forget: (account: string, scope: 'read' | 'everything') => Promise<void>;
 
   constructor(
-    private readonly keyValue: KeyValueStore,
-    private readonly caller: FailoverCaller,
+    keyValue: KeyValueStore,
+    caller: FailoverCaller,
     // Deletes an account's data from this browser. 'read' deletes the cached data, the reply targets, the
     // edits in progress and the unsent messages that have files. 'everything' is for a deleted account, and
     // also deletes the drafts and the whole outbox.
-    private readonly forget: (account: string, scope: 'read' | 'everything') => Promise<void>,
+    forget: (account: string, scope: 'read' | 'everything') => Promise<void>,
   ) {
+    this.#keyValue = keyValue;
+    this.#caller = caller;
+    this.#forget = forget;
     caller.onSessionEnd = (token) => {
       if (token !== undefined && token === caller.token)
         this.end('Your session has ended. Please log in again.');
@@ -59,7 +65,7 @@ export class SessionManager {
   // Records the current name of the account that is logged in. An admin can change that name.
   setName(name: string): void {
     const stored = this.#stored();
-    if (stored && stored.token === this.caller.token)
+    if (stored && stored.token === this.#caller.token)
       this.begin({ name, id: BigInt(stored.id) }, stored.token);
   }
 
@@ -69,19 +75,19 @@ export class SessionManager {
 
   // Ends the session of `token` in this browser. If another tab has logged in again meanwhile, switches to
   // that session.
-  end(notice: string | undefined, token = this.caller.token): void {
+  end(notice: string | undefined, token = this.#caller.token): void {
     const stored = this.#stored();
     if (stored && stored.token !== token) {
       this.#signIn(stored);
       return;
     }
-    this.keyValue.set(kSessionKey, null);
+    this.#keyValue.set(kSessionKey, null);
     this.#signOut(notice);
   }
 
   async register(name: string, password: string, invitation: string): Promise<Outcome> {
     try {
-      const response = await this.caller.write(AccountService.method.createAccount, (requestId) => ({
+      const response = await this.#caller.write(AccountService.method.createAccount, (requestId) => ({
         name,
         password,
         invitation,
@@ -98,7 +104,7 @@ export class SessionManager {
   // id, so it is retried like a read. A retry may open an extra session, which is harmless.
   async logIn(name: string, password: string): Promise<Outcome<PendingLogin | undefined>> {
     try {
-      const response = await this.caller.read(AccountService.method.logIn, {
+      const response = await this.#caller.read(AccountService.method.logIn, {
         name,
         password,
         supportsSecondFactor: true,
@@ -114,10 +120,10 @@ export class SessionManager {
   // Ends the session at the cluster. The browser forgets the session even if the call fails.
   async logOut(): Promise<Outcome> {
     let outcome: Outcome = done;
-    const { token } = this.caller;
+    const { token } = this.#caller;
     const account = this.#account();
     try {
-      await this.caller.write(AccountService.method.logOut, (requestId) => ({ requestId }), {
+      await this.#caller.write(AccountService.method.logOut, (requestId) => ({ requestId }), {
         timeout_ms: kLogOutTimeout_ms,
       });
     } catch (error) {
@@ -127,13 +133,13 @@ export class SessionManager {
       ? undefined
       : "You're logged out in this browser, but the server didn't confirm it. The session will expire within 30 days.";
     this.end(notice, token);
-    if (account !== undefined) await this.forget(account, 'read');
+    if (account !== undefined) await this.#forget(account, 'read');
     return outcome;
   }
 
   async changePassword(password: string, newPassword: string): Promise<Outcome> {
     try {
-      await this.caller.write(AccountService.method.changePassword, (requestId) => ({
+      await this.#caller.write(AccountService.method.changePassword, (requestId) => ({
         password,
         newPassword,
         requestId,
@@ -145,15 +151,15 @@ export class SessionManager {
   }
 
   async deleteAccount(password: string): Promise<Outcome> {
-    const { token } = this.caller;
+    const { token } = this.#caller;
     const account = this.#account();
     try {
-      await this.caller.write(AccountService.method.deleteAccount, (requestId) => ({ password, requestId }));
+      await this.#caller.write(AccountService.method.deleteAccount, (requestId) => ({ password, requestId }));
     } catch (error) {
       return toFailure(error);
     }
     this.end('Your account has been deleted.', token);
-    if (account !== undefined) await this.forget(account, 'everything');
+    if (account !== undefined) await this.#forget(account, 'everything');
     return done;
   }
 
@@ -161,19 +167,19 @@ export class SessionManager {
   begin(account: Pick<Account, 'name' | 'id'> | undefined, token: string): void {
     if (!account) throw new Error('the response has no account');
     const stored: StoredSession = { token, name: account.name, id: account.id.toString() };
-    this.keyValue.set(kSessionKey, JSON.stringify(stored));
+    this.#keyValue.set(kSessionKey, JSON.stringify(stored));
     this.#signIn(stored);
   }
 
   #signIn({ token, name, id }: StoredSession): void {
     const now = this.#current.peek();
-    const isUnchanged = now.kind === 'signed_in' && now.name === name && this.caller.token === token;
-    this.caller.token = token;
+    const isUnchanged = now.kind === 'signed_in' && now.name === name && this.#caller.token === token;
+    this.#caller.token = token;
     if (!isUnchanged) this.#current.value = { kind: 'signed_in', name, id: BigInt(id) };
   }
 
   #signOut(notice?: string): void {
-    this.caller.token = undefined;
+    this.#caller.token = undefined;
     this.#current.value = { kind: 'signed_out', ...(notice === undefined ? {} : { notice }) };
   }
 
@@ -184,7 +190,7 @@ export class SessionManager {
 
   #stored(): StoredSession | undefined {
     try {
-      const stored = JSON.parse(this.keyValue.get(kSessionKey) ?? 'null') as Partial<StoredSession> | null;
+      const stored = JSON.parse(this.#keyValue.get(kSessionKey) ?? 'null') as Partial<StoredSession> | null;
       return stored?.token !== undefined && stored.name !== undefined && stored.id !== undefined
         ? { token: stored.token, name: stored.name, id: stored.id }
         : undefined;

@@ -30,16 +30,24 @@ export class Profiles implements People {
   #clusterId: string | undefined; // The cluster whose log the entries' positions refer to.
   readonly #cached;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #caller: FailoverCaller;
+  readonly #reader: ClusterReader;
+  readonly #account: bigint;
+  readonly #onName: (profile: api.Profile, oldName: string | undefined) => void;
 
   constructor(
-    private readonly caller: FailoverCaller,
-    private readonly reader: ClusterReader,
+    caller: FailoverCaller,
+    reader: ClusterReader,
     store: Store,
-    private readonly account: bigint,
+    account: bigint,
     // Called when a node reports a name that differs from the known one. `oldName` is undefined if no name
     // was known.
-    private readonly onName: (profile: api.Profile, oldName: string | undefined) => void,
+    onName: (profile: api.Profile, oldName: string | undefined) => void,
   ) {
+    this.#caller = caller;
+    this.#reader = reader;
+    this.#account = account;
+    this.#onName = onName;
     const profiles = () =>
       [...this.#known.values()]
         .sort((a, b) => b.fetched_ms - a.fetched_ms)
@@ -84,9 +92,9 @@ export class Profiles implements People {
   find(name: string): Promise<Outcome<Profile>> {
     const finding = async (): Promise<Profile> => {
       const { getAccount, getProfiles } = api.AccountService.method;
-      const { account } = await this.reader.read(getAccount, (stale) => ({ name, stale }));
+      const { account } = await this.#reader.read(getAccount, (stale) => ({ name, stale }));
       const accountId = account?.id ?? 0n;
-      const response = await this.reader
+      const response = await this.#reader
         .read(getProfiles, (stale) => ({ accountIds: [accountId], stale }))
         .catch(() => undefined);
       if (response) this.recordAll(response.profiles, response.asOf);
@@ -97,7 +105,7 @@ export class Profiles implements People {
 
   updateProfile(change: Parameters<People['updateProfile']>[0]): Promise<Outcome> {
     return toEmptyOutcome(
-      this.caller.write(api.AccountService.method.setProfile, (requestId) => ({ ...change, requestId })),
+      this.#caller.write(api.AccountService.method.setProfile, (requestId) => ({ ...change, requestId })),
     );
   }
 
@@ -118,7 +126,7 @@ export class Profiles implements People {
     }
     batch(() => {
       for (const each of profiles)
-        this.#record(each, positionAsOf(asOf), each.online || each.accountId === this.account);
+        this.#record(each, positionAsOf(asOf), each.online || each.accountId === this.#account);
     });
   }
 
@@ -136,7 +144,7 @@ export class Profiles implements People {
     if (isSameData(current, next)) return;
     entry.profile.value = next;
     this.#cached.changed();
-    if (asOf > 0n && next.name !== current?.name) this.onName(next, current?.name);
+    if (asOf > 0n && next.name !== current?.name) this.#onName(next, current?.name);
   }
 
   #entry(id: bigint): ProfileEntry {
@@ -155,7 +163,7 @@ export class Profiles implements People {
     for (const [, entry] of due) entry.fetched_ms = Date.now();
     // If the call fails, these profiles stay as they are. A refresh fetches them again once kFresh_ms has
     // passed.
-    const response = await this.reader
+    const response = await this.#reader
       .read(api.AccountService.method.getProfiles, (stale) => ({ accountIds: due.map(([id]) => id), stale }))
       .catch(() => undefined);
     if (response) this.recordAll(response.profiles, response.asOf);

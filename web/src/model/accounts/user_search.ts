@@ -57,13 +57,12 @@ function globQueriesFor(typed: string): GlobQuery[] {
 export class AccountNameSearch implements PeopleSearch {
   readonly #queries: GlobQuery[];
   readonly #found: Account[] = []; // Matches that have not been returned yet.
-  private pageToken = '';
+  #pageToken = '';
   #isStopped = false;
+  readonly #reader: ClusterReader;
 
-  constructor(
-    private readonly reader: ClusterReader,
-    typed: string,
-  ) {
+  constructor(reader: ClusterReader, typed: string) {
+    this.#reader = reader;
     this.#queries = globQueriesFor(typed);
   }
 
@@ -93,16 +92,16 @@ export class AccountNameSearch implements PeopleSearch {
   }
 
   async #fetchPage({ pattern, pageSize, matches }: GlobQuery): Promise<void> {
-    const { pageToken } = this;
-    const response = await this.reader.read(AccountService.method.listAccounts, (stale) => ({
+    const pageToken = this.#pageToken;
+    const response = await this.#reader.read(AccountService.method.listAccounts, (stale) => ({
       pattern,
       pageSize,
       pageToken,
       stale,
     }));
     this.#found.push(...response.accounts.filter(({ name }) => matches(name)));
-    this.pageToken = response.nextPageToken;
-    if (this.pageToken === '') this.#queries.shift();
+    this.#pageToken = response.nextPageToken;
+    if (this.#pageToken === '') this.#queries.shift();
   }
 }
 
@@ -112,18 +111,19 @@ export class AccountNameSearch implements PeopleSearch {
 export class UserSearch implements PeopleSearch {
   readonly #byAccount: AccountNameSearch;
   readonly #returnedIds = new Set<bigint>();
-  private pageToken: string | undefined; // Undefined if there are no more pages.
+  #pageToken: string | undefined; // Undefined if there are no more pages.
+  readonly #reader: ClusterReader;
+  readonly #query: string;
 
-  constructor(
-    private readonly reader: ClusterReader,
-    private readonly query: string,
-  ) {
+  constructor(reader: ClusterReader, query: string) {
+    this.#reader = reader;
+    this.#query = query;
     this.#byAccount = new AccountNameSearch(reader, query);
-    if (!isGlob(query) && /[\p{L}\p{N}]/u.test(query)) this.pageToken = '';
+    if (!isGlob(query) && /[\p{L}\p{N}]/u.test(query)) this.#pageToken = '';
   }
 
   get hasMore(): boolean {
-    return this.#byAccount.hasMore || this.pageToken !== undefined;
+    return this.#byAccount.hasMore || this.#pageToken !== undefined;
   }
 
   async loadMore(): Promise<Outcome<readonly Person[]>> {
@@ -145,7 +145,7 @@ export class UserSearch implements PeopleSearch {
   async #markBots(people: readonly Person[]): Promise<readonly Person[]> {
     const accountIds = people.flatMap(({ name, id }) => (name.endsWith(kBotSuffix) ? id : []));
     if (accountIds.length === 0) return people;
-    const response = await this.reader
+    const response = await this.#reader
       .read(AccountService.method.getProfiles, (stale) => ({ accountIds, stale }))
       .catch(() => undefined);
     const botIds = new Set(response?.profiles.flatMap(({ bot, accountId }) => (bot ? accountId : [])));
@@ -153,17 +153,17 @@ export class UserSearch implements PeopleSearch {
   }
 
   async #byDisplayName(): Promise<Outcome<readonly Person[]>> {
-    const { query, pageToken } = this;
+    const pageToken = this.#pageToken;
     if (pageToken === undefined) return { ok: true, value: [] };
-    this.pageToken = undefined;
+    this.#pageToken = undefined;
     try {
-      const response = await this.reader.read(AccountService.method.findPeople, (stale) => ({
-        query,
+      const response = await this.#reader.read(AccountService.method.findPeople, (stale) => ({
+        query: this.#query,
         pageSize: kResultsPerPage,
         pageToken,
         stale,
       }));
-      if (response.nextPageToken !== '') this.pageToken = response.nextPageToken;
+      if (response.nextPageToken !== '') this.#pageToken = response.nextPageToken;
       return {
         ok: true,
         value: response.profiles.map(({ name, accountId, displayName }) => ({

@@ -47,12 +47,15 @@ export class ActivityEvents {
   // Caches, by thread id, whether the user follows the thread. The API cannot list the followed threads, so
   // each thread is looked up when this tab first receives one of its replies.
   readonly #follows = new Map<bigint, Promise<boolean>>();
+  readonly #reader: ClusterReader;
+  readonly #account: bigint;
+  readonly #loadedItems: () => readonly ActivityItem[];
 
-  constructor(
-    private readonly reader: ClusterReader,
-    private readonly account: bigint,
-    private readonly loadedItems: () => readonly ActivityItem[],
-  ) {}
+  constructor(reader: ClusterReader, account: bigint, loadedItems: () => readonly ActivityItem[]) {
+    this.#reader = reader;
+    this.#account = account;
+    this.#loadedItems = loadedItems;
+  }
 
   reset(): void {
     this.#follows.clear();
@@ -66,7 +69,7 @@ export class ActivityEvents {
       case 'messageChanged': {
         const { message } = event.value;
         if (!message?.roomId || !changesText(event.value)) return false;
-        if (!mentions(message, this.account))
+        if (!mentions(message, this.#account))
           return this.#isLoaded(({ id }) => id === message.id || id === threadIdOf(message));
         this.#follows.delete(threadIdOf(message));
         return true;
@@ -77,7 +80,7 @@ export class ActivityEvents {
         return kActivityChanges.includes(event.value.kind);
       case 'roomChanged': {
         const { change, accountIds, room } = event.value;
-        const hasLeft = change === MemberChange.REMOVE && accountIds.includes(this.account);
+        const hasLeft = change === MemberChange.REMOVE && accountIds.includes(this.#account);
         const isRenamed = ({ roomId, details }: Message) =>
           roomId === room?.id && details?.room !== room.name;
         return hasLeft || this.#isLoaded(isRenamed);
@@ -90,14 +93,14 @@ export class ActivityEvents {
   }
 
   #isLoaded(matches: (message: Message) => boolean): boolean {
-    return this.loadedItems().some(({ message }) => message && matches(message));
+    return this.#loadedItems().some(({ message }) => message && matches(message));
   }
 
   #onMessage(message: Message): boolean | Promise<boolean> {
     if (message.roomId === 0n) return false;
     const threadId = threadIdOf(message);
-    const isOwnReply = threadId !== 0n && message.senderId === this.account;
-    if (isOwnReply || mentions(message, this.account) || repliesTo(message, this.account)) {
+    const isOwnReply = threadId !== 0n && message.senderId === this.#account;
+    if (isOwnReply || mentions(message, this.#account) || repliesTo(message, this.#account)) {
       this.#follows.delete(threadId);
       return true;
     }
@@ -112,7 +115,7 @@ export class ActivityEvents {
   // returns true to be safe, which causes a reload. That result is not cached, so the thread's next reply causes
   // another lookup.
   async #lookUp(threadId: bigint, notBefore: bigint): Promise<boolean> {
-    const response = await this.reader
+    const response = await this.#reader
       .read(ActivityService.method.getThread, (stale) => ({ threadId, stale }))
       .catch(() => undefined);
     if (response && positionAsOf(response.asOf) >= notBefore) return response.following;

@@ -62,7 +62,7 @@ export class ActivityModel implements Activity {
       .flatMap(([threadId, replies]): DirectThread[] =>
         replies
           .slice(-1)
-          .map((newest) => ({ ...this.context.listed(newest), threadId, unreadReplies: replies.length })),
+          .map((newest) => ({ ...this.#context.listed(newest), threadId, unreadReplies: replies.length })),
       )
       .sort((a, b) => Number((b.message.id ?? 0n) - (a.message.id ?? 0n))),
   );
@@ -74,8 +74,10 @@ export class ActivityModel implements Activity {
   readonly #events: ActivityEvents;
   #changedAt = 0n; // The log position of the last event that changed the activity.
   #pending: Promise<void> = Promise.resolve();
+  readonly #context: ActivityContext;
 
-  constructor(private readonly context: ActivityContext) {
+  constructor(context: ActivityContext) {
+    this.#context = context;
     const { reader, account, lifetime, readState } = context;
     this.#unreadPages = new ActivityPages({ reader, lifetime, unreadOnly: true, pageSize: Infinity });
     this.#allPages.add(this.#unreadPages);
@@ -127,8 +129,8 @@ export class ActivityModel implements Activity {
       closed.abort();
       this.#allPages.delete(pages);
     };
-    this.context.lifetime.addEventListener('abort', close, { signal: closed.signal });
-    const { reader } = this.context;
+    this.#context.lifetime.addEventListener('abort', close, { signal: closed.signal });
+    const { reader } = this.#context;
     const pages = new ActivityPages({ reader, lifetime: closed.signal, unreadOnly, pageSize: kPageSize });
     this.#allPages.add(pages);
     void pages.refetcher.request(this.#changedAt);
@@ -149,7 +151,7 @@ export class ActivityModel implements Activity {
   }
 
   markRead({ kind, message: { id = 0n, thread } }: ActivityItem): Promise<Outcome> {
-    const { caller } = this.context;
+    const { caller } = this.#context;
     const upTo = thread?.lastReplyId ?? 0n;
     const writing: Promise<{ position: bigint }> =
       kind === 'thread'
@@ -159,11 +161,11 @@ export class ActivityModel implements Activity {
   }
 
   markUnread({ kind, message: { id = 0n, thread } }: ActivityItem): Promise<Outcome> {
-    return this.context.readState.markUnread(kind === 'thread' ? (thread?.lastReplyId ?? id) : id);
+    return this.#context.readState.markUnread(kind === 'thread' ? (thread?.lastReplyId ?? id) : id);
   }
 
   markAllRead(): Promise<Outcome> {
-    const { caller } = this.context;
+    const { caller } = this.#context;
     const { token } = caller;
     // Mark only up to the position of the loaded lists. Newer items stay unread, because the user cannot have
     // seen them.
@@ -180,7 +182,7 @@ export class ActivityModel implements Activity {
   }
 
   markConversationRead(id: bigint, isRoom: boolean): Promise<Outcome> {
-    const { caller } = this.context;
+    const { caller } = this.#context;
     if (!isRoom) return toEmptyOutcome(markDirectRead(caller, id));
     const items = this.#unread.peek().filter(({ message }) => message.roomId === id);
     const messageIds = items.filter((item) => !isThread(item)).map(({ message }) => message.id);
@@ -202,7 +204,7 @@ export class ActivityModel implements Activity {
   // Whether to show the item as unread. An item that the user has seen in this tab counts as read at once,
   // before the cluster has confirmed the read mark.
   #isUnread(item: Item): boolean {
-    const { threads, seenItems } = this.context.readState;
+    const { threads, seenItems } = this.#context.readState;
     const { id, details } = item.message;
     if (!item.unread) return false;
     if (!isThread(item)) return !seenItems.value.has(id);
@@ -212,7 +214,7 @@ export class ActivityModel implements Activity {
   #shown(item: Item): ActivityItem {
     const unread = this.#isUnread(item);
     return {
-      ...this.context.listed(item.message),
+      ...this.#context.listed(item.message),
       key: `${isThread(item) ? 't' : 'm'}${item.message.id.toString()}`,
       kind: kKinds[item.kind] ?? 'mention',
       unread,

@@ -37,8 +37,10 @@ export class ActivityPages {
   position = 0n; // The log position of the loaded items.
   #wanted: number; // The number of items that a reload fetches.
   #loadingMore: Promise<void> | undefined;
+  readonly #context: ActivityPagesContext;
 
-  constructor(private readonly context: ActivityPagesContext) {
+  constructor(context: ActivityPagesContext) {
+    this.#context = context;
     this.#wanted = context.pageSize;
     this.refetcher = new Refetcher({
       lifetime: context.lifetime,
@@ -67,7 +69,7 @@ export class ActivityPages {
   async #loadMore(): Promise<void> {
     const before = this.loaded.peek();
     if (!before?.token) return;
-    this.#wanted = before.items.length + this.context.pageSize;
+    this.#wanted = before.items.length + this.#context.pageSize;
     try {
       const { data, ...source } = await this.#load(before);
       // If a reload has finished meanwhile, discard this response. That reload has fetched the new page too.
@@ -84,12 +86,12 @@ export class ActivityPages {
     void this.refetcher.request();
     // While the end of the list is visible, the view asks for more items again as soon as this call
     // returns. Wait first, so that the call is not repeated in a tight loop.
-    await pause(kRetryDelay_ms, this.context.lifetime);
+    await pause(kRetryDelay_ms, this.#context.lifetime);
   }
 
   // Fetches further pages and appends them to `start`, until it has `this.#wanted` items or the list ends.
   async #load(start: Loaded): Promise<Fetched<Loaded>> {
-    const { reader, unreadOnly } = this.context;
+    const { reader, unreadOnly } = this.#context;
     let { items, token } = start;
     let position = kMaxPosition;
     let clusterId: string;

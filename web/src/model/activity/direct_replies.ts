@@ -39,8 +39,10 @@ export class DirectReplies {
   readonly #replies = signal<readonly Message[]>([]); // Oldest first.
   readonly #refetcher: Refetcher<readonly Message[]>;
   readonly #guard: RollbackGuard;
+  readonly #context: DirectRepliesContext;
 
-  constructor(private readonly context: DirectRepliesContext) {
+  constructor(context: DirectRepliesContext) {
+    this.#context = context;
     this.#guard = new RollbackGuard(context.feed);
     this.#refetcher = new Refetcher({
       lifetime: context.lifetime,
@@ -76,7 +78,7 @@ export class DirectReplies {
   #withEvent(replies: readonly Message[], { event }: WatchResponse): readonly Message[] {
     if (event.case === 'message') {
       const { id, recipientId, read, details } = event.value;
-      const isNew = recipientId === this.context.account && !read && id > (replies.at(-1)?.id ?? 0n);
+      const isNew = recipientId === this.#context.account && !read && id > (replies.at(-1)?.id ?? 0n);
       return isNew && details?.threadOnly ? [...replies, event.value] : replies;
     }
     if (replies.length === 0) return replies;
@@ -92,7 +94,7 @@ export class DirectReplies {
     let clusterId: string;
     let pageToken = '';
     do {
-      const page = await this.context.reader.read(MessageService.method.listMessages, (stale) => ({
+      const page = await this.#context.reader.read(MessageService.method.listMessages, (stale) => ({
         unreadOnly: true,
         onlyThreadReplies: true,
         pageSize: kPageSize,

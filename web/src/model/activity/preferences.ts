@@ -65,8 +65,10 @@ export class StoredPreferences implements Preferences {
     () => new Map(this.#loaded.value?.conversations.map((each) => [each.conversationId, each])),
   );
   readonly #refetcher: Refetcher<api.GetPreferencesResponse>;
+  readonly #context: PreferencesContext;
 
-  constructor(private readonly context: PreferencesContext) {
+  constructor(context: PreferencesContext) {
+    this.#context = context;
     const { caller, reader, store, account, lifetime, listed } = context;
     const cached = new CachedList(
       store,
@@ -116,7 +118,7 @@ export class StoredPreferences implements Preferences {
     const hasLeft =
       event.case === 'roomChanged' &&
       event.value.change === api.MemberChange.REMOVE &&
-      event.value.accountIds.includes(this.context.account);
+      event.value.accountIds.includes(this.#context.account);
     if (hasLeft || (event.case === 'personalChange' && kChanges.includes(event.value.kind)))
       void this.#refetcher.request(position);
   }
@@ -135,7 +137,7 @@ export class StoredPreferences implements Preferences {
 
   setQuietHours(quietHours: QuietHours | undefined): Promise<Outcome> {
     return this.#afterReload(
-      this.context.caller.write(methods.setQuietHours, (requestId) => ({
+      this.#context.caller.write(methods.setQuietHours, (requestId) => ({
         ...(quietHours && { quietHours }),
         requestId,
       })),
@@ -144,7 +146,7 @@ export class StoredPreferences implements Preferences {
 
   // Sets the level and also unmutes the room, because muting would keep hiding the room's unread count.
   async setLevel(conversationId: bigint, level: NotificationLevel): Promise<Outcome> {
-    const { caller, isMuted } = this.context;
+    const { caller, isMuted } = this.#context;
     const { token } = caller;
     const outcome = await this.#set(conversationId, { level: kLevels[level] });
     if (!outcome.ok || !isMuted(conversationId)) return outcome;
@@ -158,7 +160,7 @@ export class StoredPreferences implements Preferences {
 
   #set(conversationId: bigint, change: { level: api.NotificationLevel } | { favorite: boolean }) {
     return this.#afterReload(
-      this.context.caller.write(methods.setConversationPreference, (requestId) => ({
+      this.#context.caller.write(methods.setConversationPreference, (requestId) => ({
         conversationId,
         ...change,
         requestId,

@@ -44,8 +44,10 @@ export class ReadState {
   // still report these items as unread.
   readonly seenItems = signal<ReadonlySet<bigint>>(new Set());
   readonly #items: ReadMarks;
+  readonly #context: ReadStateContext;
 
-  constructor(private readonly context: ReadStateContext) {
+  constructor(context: ReadStateContext) {
+    this.#context = context;
     const { caller, isEnabled, mayWrite, lifetime } = context;
     const options = { signal: lifetime };
     this.isEnabled = isEnabled;
@@ -108,7 +110,7 @@ export class ReadState {
   }
 
   async markUnread(messageId: bigint): Promise<Outcome> {
-    const { caller } = this.context;
+    const { caller } = this.#context;
     // Take the token before the flush, so that the write uses the current session even if another account
     // logs in during the flush.
     const { token } = caller;

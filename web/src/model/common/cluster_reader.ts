@@ -12,20 +12,23 @@ const kMaxPageSize = 500;
 export const kMaxPosition = 2n ** 64n; // Greater than any log position.
 
 export class ClusterReader {
-  constructor(
-    private readonly caller: FailoverCaller,
-    private readonly isReadOnly: () => boolean,
-  ) {}
+  readonly #caller: FailoverCaller;
+  readonly #isReadOnly: () => boolean;
+
+  constructor(caller: FailoverCaller, isReadOnly: () => boolean) {
+    this.#caller = caller;
+    this.#isReadOnly = isReadOnly;
+  }
 
   async read<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: (stale: boolean) => MessageInitShape<I>,
     options: CallOptions = {},
   ): Promise<MessageShape<O>> {
-    const { token } = this.caller;
-    if (!this.isReadOnly()) {
+    const { token } = this.#caller;
+    if (!this.#isReadOnly()) {
       try {
-        return await this.caller.read(method, request(false), {
+        return await this.#caller.read(method, request(false), {
           timeout_ms: kLinearizableTimeout_ms,
           token,
           ...options,
@@ -34,7 +37,7 @@ export class ClusterReader {
         if (!(error instanceof CallError) || error.kind !== 'unavailable') throw error;
       }
     }
-    return this.caller.read(method, request(true), { timeout_ms: kStaleTimeout_ms, token, ...options });
+    return this.#caller.read(method, request(true), { timeout_ms: kStaleTimeout_ms, token, ...options });
   }
 
   // Reads all pages of a list.

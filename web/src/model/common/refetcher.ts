@@ -32,8 +32,10 @@ export class Refetcher<T> {
   #waiting: (() => void)[] = [];
   #isRunning = false;
   #retryPause: AbortController | undefined;
+  readonly #context: RefetcherContext<T>;
 
-  constructor(private readonly context: RefetcherContext<T>) {
+  constructor(context: RefetcherContext<T>) {
+    this.#context = context;
     context.lifetime.addEventListener('abort', () => this.#retryPause?.abort());
   }
 
@@ -46,7 +48,7 @@ export class Refetcher<T> {
   // attempt fails.
   request(position = 0n): Promise<void> {
     if (position > this.#notBefore) this.#notBefore = position;
-    if (this.context.lifetime.aborted) return Promise.resolve();
+    if (this.#context.lifetime.aborted) return Promise.resolve();
     return new Promise((resolve) => {
       this.#waiting.push(resolve);
       this.#retryPause?.abort();
@@ -70,7 +72,7 @@ export class Refetcher<T> {
   }
 
   async #run(): Promise<void> {
-    const { lifetime } = this.context;
+    const { lifetime } = this.#context;
     this.#isRunning = true;
     if (this.#lastUsed) await pause(kBatchDelay_ms, lifetime);
     while (!lifetime.aborted) {
@@ -96,15 +98,15 @@ export class Refetcher<T> {
   // needed.
   async #load(): Promise<number | undefined> {
     try {
-      const { data, ...source } = await this.context.load();
-      if (this.context.lifetime.aborted) return undefined;
-      if (!(this.context.accept?.(source) ?? !this.#isOlder(source))) return kRetryDelay_ms;
+      const { data, ...source } = await this.#context.load();
+      if (this.#context.lifetime.aborted) return undefined;
+      if (!(this.#context.accept?.(source) ?? !this.#isOlder(source))) return kRetryDelay_ms;
       this.#lastUsed = source;
-      this.context.onLoaded(data, source.position);
+      this.#context.onLoaded(data, source.position);
       return this.isCurrent(source.position) ? undefined : kRetryDelay_ms;
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      this.context.onFailed?.(error);
+      this.#context.onFailed?.(error);
       if (isBeforeUpgrade(error)) return kUpgradeCheckInterval_ms;
       return error.kind === 'refused' ? undefined : kRetryDelay_ms;
     }

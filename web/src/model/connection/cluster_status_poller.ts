@@ -29,11 +29,12 @@ export class ClusterStatusPoller {
   readonly #lifetime = new AbortController();
   readonly #samples: number[] = [];
   #lastCommit: { readonly index: bigint; readonly at_ms: number } | undefined;
+  readonly #caller: FailoverCaller;
+  readonly #onStatus: (status: GetStatusResponse) => void;
 
-  constructor(
-    private readonly caller: FailoverCaller,
-    private readonly onStatus: (status: GetStatusResponse) => void,
-  ) {
+  constructor(caller: FailoverCaller, onStatus: (status: GetStatusResponse) => void) {
+    this.#caller = caller;
+    this.#onStatus = onStatus;
     void this.#run();
   }
 
@@ -49,11 +50,11 @@ export class ClusterStatusPoller {
   // host.
   async #run(): Promise<void> {
     const tried = new Set<string>();
-    const { nodes } = this.caller;
+    const { nodes } = this.#caller;
     for (let failures = 0; !this.#lifetime.signal.aborted; ) {
       if (tried.size >= nodes.count) tried.clear();
       const node = nodes.pick(tried);
-      const response = await this.caller.callOnce(
+      const response = await this.#caller.callOnce(
         ClusterService.method.getStatus,
         {},
         node,
@@ -78,7 +79,7 @@ export class ClusterStatusPoller {
   }
 
   #show(node: string, status: GetStatusResponse): void {
-    this.onStatus(status);
+    this.#onStatus(status);
     this.#sample(status.commitIndex);
     const changes = status.leaderChanges.map((change) => ({
       term: change.term,

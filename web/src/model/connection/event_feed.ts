@@ -58,14 +58,24 @@ export class EventFeed implements WatchHandler {
   readonly #hasStart = signal(false);
   #failoverTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #writable = signal(true);
+  readonly #platform: Platform;
+  readonly #caller: FailoverCaller;
+  readonly #tabs: TabGroup;
+  readonly #handler: FeedHandler;
+  readonly #onStatus: (status: GetStatusResponse) => void;
 
   constructor(
-    private readonly platform: Platform,
-    private readonly caller: FailoverCaller,
-    private readonly tabs: TabGroup,
-    private readonly handler: FeedHandler,
-    private readonly onStatus: (status: GetStatusResponse) => void,
+    platform: Platform,
+    caller: FailoverCaller,
+    tabs: TabGroup,
+    handler: FeedHandler,
+    onStatus: (status: GetStatusResponse) => void,
   ) {
+    this.#platform = platform;
+    this.#caller = caller;
+    this.#tabs = tabs;
+    this.#handler = handler;
+    this.#onStatus = onStatus;
     tabs.listen((message) => this.#onTabMessage(message));
     this.#stopWatching.push(
       platform.onOnlineChange(() => this.#onOnlineChange()),
@@ -142,7 +152,7 @@ export class EventFeed implements WatchHandler {
 
   // Reports that a write failed because the cluster had no leader.
   reportNoLeader(): void {
-    if (!this.tabs.isLeader.peek()) this.tabs.post({ kind: 'trouble' });
+    if (!this.#tabs.isLeader.peek()) this.#tabs.post({ kind: 'trouble' });
     else if (this.#state.peek().kind === 'live') this.#markReadOnly();
   }
 
@@ -153,7 +163,7 @@ export class EventFeed implements WatchHandler {
       ...(this.#position === undefined ? {} : { position: this.#position }),
       clusterId: this.#clusterId,
     };
-    this.#watch = new Watch(this.caller, start, this);
+    this.#watch = new Watch(this.#caller, start, this);
   }
 
   // Called when this tab stops being the leader, or the feed is closed.
@@ -178,9 +188,9 @@ export class EventFeed implements WatchHandler {
       else this.#markReadOnly();
       // Send the state even if it is unchanged. Another tab may have changed its own state after failed
       // calls.
-      this.tabs.post({ kind: 'connection', connection: this.#state.peek() });
+      this.#tabs.post({ kind: 'connection', connection: this.#state.peek() });
     }
-    this.tabs.post({
+    this.#tabs.post({
       kind: 'event',
       from: after,
       position: response.position,
@@ -190,13 +200,13 @@ export class EventFeed implements WatchHandler {
   }
 
   onTyping(notice: TypingNotice): void {
-    this.tabs.post({ kind: 'typing', notice });
-    this.handler.onTyping(notice);
+    this.#tabs.post({ kind: 'typing', notice });
+    this.#handler.onTyping(notice);
   }
 
   onResync(position: bigint, clusterId: string): void {
     this.#setCluster(clusterId);
-    this.tabs.post({ kind: 'resync', position });
+    this.#tabs.post({ kind: 'resync', position });
     this.#resync(position);
   }
 
@@ -206,7 +216,7 @@ export class EventFeed implements WatchHandler {
   }
 
   onEnd(): void {
-    this.handler.onSessionEnd();
+    this.#handler.onSessionEnd();
   }
 
   // Reports that the cluster seems unreachable, because the stream has not started or resumed in time, or
@@ -217,7 +227,7 @@ export class EventFeed implements WatchHandler {
       this.#writable.value = false;
       this.#setConnection({ kind: 'reconnecting' });
     }
-    if (this.tabs.isLeader.peek()) this.#beginProbe();
+    if (this.#tabs.isLeader.peek()) this.#beginProbe();
   }
 
   // Called when a call got no response from any node. This matters only before the first stream starts. After
@@ -260,10 +270,10 @@ export class EventFeed implements WatchHandler {
     void (async () => {
       for (let round = 0; !probe.signal.aborted && !this.#lifetime.signal.aborted; ++round) {
         await pause(kProbeEvery_ms, probe.signal);
-        const origins = this.caller.nodes.origins();
+        const origins = this.#caller.nodes.origins();
         const node = origins[round % origins.length];
-        if (node === undefined || probe.signal.aborted || !this.platform.isOnline()) continue;
-        const response = await this.caller.callOnce(
+        if (node === undefined || probe.signal.aborted || !this.#platform.isOnline()) continue;
+        const response = await this.#caller.callOnce(
           ClusterService.method.getStatus,
           {},
           node,
@@ -271,7 +281,7 @@ export class EventFeed implements WatchHandler {
           probe.signal,
         );
         if (!response.ok || probe.signal.aborted) continue;
-        this.onStatus(response.value);
+        this.#onStatus(response.value);
         this.#onProbed(node, response.value);
       }
     })();
@@ -294,11 +304,11 @@ export class EventFeed implements WatchHandler {
 
   #setConnection(connection: Connection): void {
     this.#state.value = connection;
-    if (this.tabs.isLeader.peek()) this.tabs.post({ kind: 'connection', connection });
+    if (this.#tabs.isLeader.peek()) this.#tabs.post({ kind: 'connection', connection });
   }
 
   #onOnlineChange(): void {
-    if (!this.platform.isOnline()) {
+    if (!this.#platform.isOnline()) {
       this.#writable.value = false;
       this.#state.value = { kind: 'offline' };
       // Restart the stream although the browser is offline, because a node on this machine is still
@@ -306,27 +316,27 @@ export class EventFeed implements WatchHandler {
       this.#watch?.switchNode();
       return;
     }
-    this.caller.nodes.clearFailures();
+    this.#caller.nodes.clearFailures();
     this.#state.value = { kind: 'reconnecting' };
-    if (this.tabs.isLeader.peek()) this.#watch?.switchNode();
-    else this.tabs.post({ kind: 'hello' });
+    if (this.#tabs.isLeader.peek()) this.#watch?.switchNode();
+    else this.#tabs.post({ kind: 'hello' });
   }
 
   // ---- Messages from other tabs, and the delivery of events ----
 
   #onTabMessage(message: TabMessage): void {
-    const isLeader = this.tabs.isLeader.peek();
+    const isLeader = this.#tabs.isLeader.peek();
     if (message.kind === 'hello' || message.kind === 'trouble') {
       if (!isLeader) return;
       if (message.kind === 'trouble') this.reportNoLeader();
-      this.tabs.post({ kind: 'connection', connection: this.#state.peek() });
+      this.#tabs.post({ kind: 'connection', connection: this.#state.peek() });
       return;
     }
     if (isLeader) {
       // The leader tab handles only another tab's report of a sent message. It ignores any events that a
       // previous leader tab forwarded, because its own stream delivers the same events.
       if (message.kind === 'outbox' && message.sent)
-        this.handler.onSent(fromBinary(MessageSchema, message.sent));
+        this.#handler.onSent(fromBinary(MessageSchema, message.sent));
       return;
     }
     switch (message.kind) {
@@ -341,10 +351,10 @@ export class EventFeed implements WatchHandler {
         this.#resync(message.position);
         return;
       case 'outbox':
-        if (message.sent) this.handler.onSent(fromBinary(MessageSchema, message.sent));
+        if (message.sent) this.#handler.onSent(fromBinary(MessageSchema, message.sent));
         return;
       case 'typing':
-        this.handler.onTyping(message.notice);
+        this.#handler.onTyping(message.notice);
         return;
       case 'upload':
       case 'in_front':
@@ -377,7 +387,7 @@ export class EventFeed implements WatchHandler {
       this.#discardOldest(kMaxBufferedEvents / 2);
       this.#recentFrom = this.#lastDiscarded;
     }
-    this.handler.onEvent(response);
+    this.#handler.onEvent(response);
   }
 
   // A cluster that was restored from a backup has a new id, and reuses the log positions after that backup. So the
@@ -393,7 +403,7 @@ export class EventFeed implements WatchHandler {
     this.#position = position;
     this.#recentFrom = position;
     this.#discardOldest(this.#recent.length);
-    this.handler.reload(position);
+    this.#handler.reload(position);
   }
 
   #discardOldest(count: number): void {

@@ -107,11 +107,12 @@ export class TabGroup {
   #term = 0;
   #channel: Channel | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #platform: Pick<Platform, 'channel' | 'onSleep'>;
+  readonly #account: string;
 
-  constructor(
-    private readonly platform: Pick<Platform, 'channel' | 'onSleep'>,
-    private readonly account: string,
-  ) {
+  constructor(platform: Pick<Platform, 'channel' | 'onSleep'>, account: string) {
+    this.#platform = platform;
+    this.#account = account;
     this.#stopWatching = platform.onSleep(
       () => this.#handle('sleep'),
       () => this.#handle('wake'),
@@ -177,7 +178,7 @@ export class TabGroup {
   #openChannel(): void {
     // The channel's name contains "threads", so that tabs which run a release without threads use a different
     // channel. Those tabs cannot send replies in threads, so they must not become this tab's leader tab.
-    this.#channel = this.platform.channel(`parley.tabs.threads.${this.account}`);
+    this.#channel = this.#platform.channel(`parley.tabs.threads.${this.#account}`);
     this.#channel.onMessage = (envelope) => {
       this.#receive(envelope as Envelope);
     };

@@ -18,8 +18,11 @@ export class RollbackGuard {
   #highestPage = 0n; // The highest position of any page that the list has shown.
   // The highest position of any such page or confirmed write. It may be ahead of the feed.
   #highestPosition = 0n;
+  readonly #feed: EventHistory;
 
-  constructor(private readonly feed: EventHistory) {}
+  constructor(feed: EventHistory) {
+    this.#feed = feed;
+  }
 
   get hasLoaded(): boolean {
     return this.#clusterId !== undefined;
@@ -41,7 +44,7 @@ export class RollbackGuard {
     // An incomplete response from after `#currentTo` has changes that the list has missed. It is therefore
     // accepted, unless it would undo a newer page, or an event that is no longer buffered.
     return (
-      position <= this.#currentTo || position <= this.#highestPage || this.feed.hasDiscardedSince(position)
+      position <= this.#currentTo || position <= this.#highestPage || this.#feed.hasDiscardedSince(position)
     );
   }
 
@@ -57,7 +60,7 @@ export class RollbackGuard {
     this.#clusterId = clusterId;
     this.recordPage({ position, clusterId });
     this.#loadedAt = this.#currentTo = position;
-    for (const event of this.feed.since(position)) this.recordEvent(event);
+    for (const event of this.#feed.since(position)) this.recordEvent(event);
   }
 
   // Records that a page was added to the list. The page may be newer than the rest of the list.
@@ -69,7 +72,7 @@ export class RollbackGuard {
 
   // Must be called with every event that the feed delivers.
   recordEvent({ position }: WatchResponse): void {
-    if (position > this.#currentTo && this.feed.hasAllSince(this.#currentTo)) this.#currentTo = position;
+    if (position > this.#currentTo && this.#feed.hasAllSince(this.#currentTo)) this.#currentTo = position;
   }
 
   // Records that the list shows the write at `position`, whose event may not have arrived yet.
@@ -85,6 +88,6 @@ export class RollbackGuard {
 
   // Whether the list may show changes after `position` whose events have not arrived yet.
   hasUndeliveredChangesAfter(position: bigint): boolean {
-    return position < this.#highestPosition && !this.feed.hasReached(this.#highestPosition);
+    return position < this.#highestPosition && !this.#feed.hasReached(this.#highestPosition);
   }
 }

@@ -78,8 +78,10 @@ export class Conversations {
   #loads = 0;
   readonly #stopCaching: () => void;
   #cacheTimer: ReturnType<typeof setTimeout> | undefined;
+  readonly #context: ConversationsContext;
 
-  constructor(private readonly context: ConversationsContext) {
+  constructor(context: ConversationsContext) {
+    this.#context = context;
     this.#guard = new RollbackGuard(context.feed);
     this.#stopCaching = effect(() => {
       if (this.#known.value.size > 0 || this.isLoaded.peek())
@@ -94,7 +96,7 @@ export class Conversations {
 
   // Shows the list that was cached when the web app was last used.
   async loadCached(): Promise<void> {
-    const bytes = await this.context.store.getCached(this.#cacheKey);
+    const bytes = await this.#context.store.getCached(this.#cacheKey);
     if (!bytes || this.isLoaded.peek()) return;
     const { conversations } = fromBinary(ListConversationsResponseSchema, bytes);
     this.#known.value = new Map(conversations.map((each) => [each.id, each]));
@@ -105,7 +107,7 @@ export class Conversations {
   async load(): Promise<LoadResult> {
     const load = ++this.#loads;
     const pageSize = Math.min(Math.max(kPageSize, this.#known.peek().size), kMaxPageSize);
-    const response = await this.context.reader.read(MessageService.method.listConversations, (stale) => ({
+    const response = await this.#context.reader.read(MessageService.method.listConversations, (stale) => ({
       pageSize,
       stale,
     }));
@@ -132,7 +134,7 @@ export class Conversations {
     if (this.#token === '') return;
     const load = ++this.#loads;
     const pageToken = this.#token;
-    const response = await this.context.reader.read(MessageService.method.listConversations, (stale) => ({
+    const response = await this.#context.reader.read(MessageService.method.listConversations, (stale) => ({
       pageSize: kPageSize,
       pageToken,
       stale,
@@ -146,7 +148,7 @@ export class Conversations {
       if (!known.has(each.id)) known.set(each.id, page.known.get(each.id) ?? each);
     this.#token = response.nextPageToken;
     if (!page.isComplete || this.#guard.hasUndeliveredChangesAfter(page.position))
-      this.context.onIncomplete();
+      this.#context.onIncomplete();
     this.#guard.recordPage({ position: page.position, clusterId: clusterIdOf(response.asOf) });
     this.#known.value = known;
     this.hasMore.value = this.#token !== '';
@@ -158,8 +160,8 @@ export class Conversations {
   ): LoadResult & { readonly known: Map<bigint, Conversation> } {
     const known = new Map(response.conversations.map((each) => [each.id, each]));
     const position = positionAsOf(response.asOf);
-    let isComplete = this.context.feed.hasAllSince(position);
-    for (const event of this.context.feed.since(position))
+    let isComplete = this.#context.feed.hasAllSince(position);
+    for (const event of this.#context.feed.since(position))
       if (this.#applyEvent(known, event)) isComplete = false;
     return { known, position, isComplete };
   }
@@ -230,7 +232,7 @@ export class Conversations {
       message.conversationId,
       create(ConversationSchema, {
         id: message.conversationId,
-        peer: peerOf(message, this.context.account).name,
+        peer: peerOf(message, this.#context.account).name,
         peerGone: before?.peerGone ?? false,
         lastMessage: message,
       }),
@@ -257,21 +259,21 @@ export class Conversations {
       ListConversationsResponseSchema,
       create(ListConversationsResponseSchema, { conversations }),
     );
-    this.context.store.putCached(this.#cacheKey, bytes).catch(() => undefined);
+    this.#context.store.putCached(this.#cacheKey, bytes).catch(() => undefined);
   }
 
   get #cacheKey(): string {
-    return `${this.context.account.toString()}.conversations`;
+    return `${this.#context.account.toString()}.conversations`;
   }
 
   #peerIdOf(conversation: Conversation): bigint | undefined {
-    return conversation.lastMessage && peerOf(conversation.lastMessage, this.context.account).id;
+    return conversation.lastMessage && peerOf(conversation.lastMessage, this.#context.account).id;
   }
 
   #buildRows(): readonly BasicRow[] {
-    const unread = this.context.unread();
+    const unread = this.#context.unread();
     const waiting = new Map<string, OutboxEntry[]>(); // Keyed by the recipient's name.
-    for (const entry of this.context.entries())
+    for (const entry of this.#context.entries())
       waiting.set(entry.recipient, [...(waiting.get(entry.recipient) ?? []), entry]);
     const rows = newestFirst(this.#known.value).map((each): BasicRow => {
       const peerId = this.#peerIdOf(each);
@@ -287,7 +289,7 @@ export class Conversations {
         peerGone: each.peerGone,
         lastLine: lastLine(textOf(newest) ?? each.lastMessage?.body ?? ''),
         ...(lastAt ? { lastAt } : {}),
-        lastMine: newest !== undefined || each.lastMessage?.senderId === this.context.account,
+        lastMine: newest !== undefined || each.lastMessage?.senderId === this.#context.account,
         unread: unread.get(each.id) ?? 0,
         queued: newest ? countWaiting(queued ?? []) : 0,
       };

@@ -23,8 +23,10 @@ export class ReadMarks {
   readonly #lifetime = new AbortController();
   #timer: ReturnType<typeof setTimeout> | undefined;
   readonly #stopWatching: () => void;
+  readonly #context: ReadMarksContext;
 
-  constructor(private readonly context: ReadMarksContext) {
+  constructor(context: ReadMarksContext) {
+    this.#context = context;
     this.isEnabled = context.isEnabled;
     this.#stopWatching = effect(() => {
       if (!context.isEnabled.value) this.#seen.clear();
@@ -70,8 +72,8 @@ export class ReadMarks {
 
   // Sends a batch now. Resolves when all writes in flight have ended.
   async flush({ evenIfReadOnly = false } = {}): Promise<void> {
-    const messageIds = [...this.#seen].filter((id) => !this.#inFlight.has(id)).slice(0, this.context.maxIds);
-    const mayWrite = evenIfReadOnly || this.context.mayWrite.peek();
+    const messageIds = [...this.#seen].filter((id) => !this.#inFlight.has(id)).slice(0, this.#context.maxIds);
+    const mayWrite = evenIfReadOnly || this.#context.mayWrite.peek();
     if (messageIds.length > 0 && !this.#lifetime.signal.aborted && mayWrite) {
       const writing = this.#send(messageIds);
       for (const id of messageIds) this.#inFlight.set(id, writing);
@@ -96,7 +98,7 @@ export class ReadMarks {
   async #send(messageIds: bigint[]): Promise<void> {
     let isDone = true;
     try {
-      await this.context.write(messageIds);
+      await this.#context.write(messageIds);
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       // If none of the messages exists any more, drop the ids. After any other error, a retry is harmless.

@@ -36,13 +36,14 @@ export class UnreadCounts {
   readonly #guard: RollbackGuard;
   #loads = 0;
   readonly #cached;
+  readonly #reader: ClusterReader;
+  readonly #account: bigint;
+  readonly #feed: EventHistory;
 
-  constructor(
-    private readonly reader: ClusterReader,
-    private readonly account: bigint,
-    private readonly feed: EventHistory,
-    store: Store,
-  ) {
+  constructor(reader: ClusterReader, account: bigint, feed: EventHistory, store: Store) {
+    this.#reader = reader;
+    this.#account = account;
+    this.#feed = feed;
     this.#guard = new RollbackGuard(feed);
     const counts = () =>
       [...this.counts.peek()].map(([conversationId, unreadCount]) => ({ conversationId, unreadCount }));
@@ -79,7 +80,7 @@ export class UnreadCounts {
     let clusterId = '';
     for (let page = 0; page < kMaxPages; ++page) {
       const pageToken = token;
-      const response = await this.reader.read(MessageService.method.getUnreadCounts, (stale) => ({
+      const response = await this.#reader.read(MessageService.method.getUnreadCounts, (stale) => ({
         pageSize: kPageSize,
         pageToken,
         stale,
@@ -91,8 +92,8 @@ export class UnreadCounts {
       if (token === '') break;
     }
     const position = asOf ?? 0n;
-    let isComplete = this.feed.hasAllSince(position);
-    for (const { event } of this.feed.since(position)) {
+    let isComplete = this.#feed.hasAllSince(position);
+    for (const { event } of this.#feed.since(position)) {
       if (event.case === 'message') this.#count(counts, event.value);
       else if (needsReload(event)) isComplete = false;
     }
@@ -116,7 +117,7 @@ export class UnreadCounts {
   }
 
   #count(counts: Map<bigint, number>, message: Message): boolean {
-    if (message.recipientId !== this.account || message.senderId === this.account || message.read)
+    if (message.recipientId !== this.#account || message.senderId === this.#account || message.read)
       return false;
     counts.set(message.conversationId, (counts.get(message.conversationId) ?? 0) + 1);
     return true;

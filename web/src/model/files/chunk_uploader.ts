@@ -14,8 +14,11 @@ export const kChunkTimeouts: CallOptions = { attempt_ms: 15_000, timeout_ms: 45_
 
 export class ChunkUploader {
   readonly #limiter = new ConcurrencyLimiter(1);
+  readonly #caller: FailoverCaller;
 
-  constructor(private readonly caller: FailoverCaller) {}
+  constructor(caller: FailoverCaller) {
+    this.#caller = caller;
+  }
 
   // Uploads `blob` from byte `from` on. After an error, waits for the chunks in flight and then throws.
   async write(
@@ -56,7 +59,7 @@ export class ChunkUploader {
       let { limit } = this.#limiter;
       try {
         // Writing a chunk is idempotent, so it is retried like a read.
-        await this.caller.read(
+        await this.#caller.read(
           FileService.method.writeFile,
           { ...target, data },
           { ...kChunkTimeouts, signal },

@@ -44,13 +44,20 @@ export class ClusterFiles implements Files {
   readonly #cache = new PictureCache();
   readonly #reads = new ConcurrencyLimiter(kMaxConcurrentReads);
   readonly #trays = new Map<string, DraftTray>();
+  readonly #caller: FailoverCaller;
+  readonly #reader: ClusterReader;
+  readonly #store: Store;
 
   constructor(
-    private readonly caller: FailoverCaller,
-    private readonly reader: ClusterReader,
-    private readonly store: Store,
+    caller: FailoverCaller,
+    reader: ClusterReader,
+    store: Store,
     readonly sentBytes: Files['sentBytes'],
-  ) {}
+  ) {
+    this.#caller = caller;
+    this.#reader = reader;
+    this.#store = store;
+  }
 
   close(): void {
     this.#cache.close();
@@ -92,25 +99,25 @@ export class ClusterFiles implements Files {
   }
 
   fetchUrl(fileId: bigint) {
-    const { token } = this.caller;
+    const { token } = this.#caller;
     const expires_ms = Date.now() + kLinkLifetime_ms;
     return toOutcome(this.#read(methods.getFile, { fileId, roomPreview: true }), ({ path }) => {
       const unexpired = [...this.#links.peek()].filter(([, link]) => link.expires_ms > Date.now());
       this.#links.value = new Map(unexpired).set(fileId, { path, token, expires_ms });
-      return `${this.caller.nodes.pick()}/${path}`;
+      return `${this.#caller.nodes.pick()}/${path}`;
     });
   }
 
   cachedUrl(fileId: bigint): string | undefined {
     const link = this.#links.value.get(fileId);
-    return link && link.expires_ms > Date.now() && link.token === this.caller.token
-      ? `${this.caller.nodes.pick()}/${link.path}`
+    return link && link.expires_ms > Date.now() && link.token === this.#caller.token
+      ? `${this.#caller.nodes.pick()}/${link.path}`
       : undefined;
   }
 
   listShared(conversationId: bigint, pageToken: string) {
     return toOutcome(
-      this.reader.read(methods.listFiles, (stale) => ({
+      this.#reader.read(methods.listFiles, (stale) => ({
         conversationId,
         pageSize: kPageSize,
         pageToken,
@@ -129,7 +136,7 @@ export class ClusterFiles implements Files {
 
   listUploads(pageToken: string) {
     return toOutcome(
-      this.reader.read(methods.listUploads, (stale) => ({ pageSize: kPageSize, pageToken, stale })),
+      this.#reader.read(methods.listUploads, (stale) => ({ pageSize: kPageSize, pageToken, stale })),
       (response) => ({ items: response.files.map(shownFile), next: response.nextPageToken }),
     );
   }
@@ -138,21 +145,21 @@ export class ClusterFiles implements Files {
     return toEmptyOutcome(
       this.#trackDeletion(
         fileId,
-        this.caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId })),
+        this.#caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId })),
       ).then(() => this.#markDeleted(fileId)),
     );
   }
 
   storageUsage() {
     return toOutcome(
-      this.reader.read(methods.getFileLimits, (stale) => ({ stale })),
+      this.#reader.read(methods.getFileLimits, (stale) => ({ stale })),
       (response) => response,
     );
   }
 
   async setPicture(picture: Blob | null, roomId = 0n): Promise<Outcome> {
     const set = (fileId: bigint) =>
-      this.caller.write(methods.setPicture, (requestId) => ({ roomId, fileId, requestId }));
+      this.#caller.write(methods.setPicture, (requestId) => ({ roomId, fileId, requestId }));
     if (!picture) return toEmptyOutcome(set(0n));
     const avatar = await avatarOf(picture);
     if (!avatar)
@@ -168,13 +175,13 @@ export class ClusterFiles implements Files {
   }
 
   async #writeAvatar(name: string, jpeg: Blob): Promise<bigint> {
-    const { fileId } = await this.caller.write(methods.createFile, (requestId) => ({
+    const { fileId } = await this.#caller.write(methods.createFile, (requestId) => ({
       name,
       mediaType: kJpeg,
       sizeBytes: BigInt(jpeg.size),
       requestId,
     }));
-    await this.caller.read(
+    await this.#caller.read(
       methods.writeFile,
       { fileId, data: new Uint8Array(await jpeg.arrayBuffer()) },
       kChunkTimeouts,
@@ -193,7 +200,7 @@ export class ClusterFiles implements Files {
     const parts: BlobPart[] = [];
     if (outboxRef)
       parts.push(
-        (await this.store.attachments(outboxRef.key))[outboxRef.index]?.[isPreview ? 'preview' : 'data'] ??
+        (await this.#store.attachments(outboxRef.key))[outboxRef.index]?.[isPreview ? 'preview' : 'data'] ??
           '',
       );
     else
@@ -221,7 +228,7 @@ export class ClusterFiles implements Files {
     options?: CallOptions,
   ) {
     let isStale = false;
-    const reading = this.reader.read(method, (stale) => ({ ...request, stale: (isStale = stale) }), options);
+    const reading = this.#reader.read(method, (stale) => ({ ...request, stale: (isStale = stale) }), options);
     return this.#trackDeletion(
       request.fileId,
       reading.catch((error: unknown) => {

@@ -84,8 +84,11 @@ export class DraftTray implements Tray {
   // The end of the chain of promises that prepare the files. Files are prepared one at a time, because ten
   // decoded photos would exceed a phone's memory.
   #prepared = Promise.resolve();
+  readonly #limits: () => Promise<Outcome<FileLimits>>;
 
-  constructor(private readonly limits: () => Promise<Outcome<FileLimits>>) {}
+  constructor(limits: () => Promise<Outcome<FileLimits>>) {
+    this.#limits = limits;
+  }
 
   get files(): File[] {
     return this.items
@@ -96,7 +99,7 @@ export class DraftTray implements Tray {
 
   add(files: readonly File[]): void {
     const accepted = files.slice(0, Math.max(0, kMaxFiles - this.files.length));
-    const limits = Promise.race([this.limits(), pause(kWaitForLimits_ms).then(() => undefined)]);
+    const limits = Promise.race([this.#limits(), pause(kWaitForLimits_ms).then(() => undefined)]);
     this.problems.value =
       accepted.length < files.length
         ? [`You can attach up to ${kMaxFiles} files per message. Skipped ${files.length - accepted.length}.`]

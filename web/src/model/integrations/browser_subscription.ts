@@ -31,7 +31,11 @@ function isBoundTo({ options }: PushSubscription, serverKey: Uint8Array): boolea
 }
 
 export class BrowserSubscription {
-  constructor(private readonly platform: Pick<Platform, 'pushManager'>) {}
+  readonly #platform: Pick<Platform, 'pushManager'>;
+
+  constructor(platform: Pick<Platform, 'pushManager'>) {
+    this.#platform = platform;
+  }
 
   // Returns a subscription that is bound to the cluster's VAPID key `serverKey`. If `mayReuse` is false, an existing
   // subscription is replaced even if it is bound to that key.
@@ -65,7 +69,7 @@ export class BrowserSubscription {
       timer = setTimeout(() => reject(new BrowserPushError(kNoResponse)), kTimeout_ms);
     });
     const run = async (): Promise<T> => {
-      const manager = await this.platform.pushManager();
+      const manager = await this.#platform.pushManager();
       if (!manager) throw new BrowserPushError(kUnsupported);
       return act(manager);
     };

@@ -48,12 +48,14 @@ function wantedBy({ session, settings, notifications }: PushContext['app']): Wan
 
 export class PushSubscriber implements Push {
   readonly state = signal<PushState>({ kind: 'off' });
-  readonly #wanted = computed(() => wantedBy(this.context.app));
+  readonly #wanted = computed(() => wantedBy(this.#context.app));
   readonly #browser: BrowserSubscription;
   #updates = 0; // Counts the calls of #update, so that an outdated call can stop.
   #registeredAt_ms: number | undefined; // Undefined unless this tab has registered a subscription.
+  readonly #context: PushContext;
 
-  constructor(private readonly context: PushContext) {
+  constructor(context: PushContext) {
+    this.#context = context;
     this.#browser = new BrowserSubscription(context.platform);
     const isLive = computed(() => context.app.connection.value.kind === 'live');
     const stops = [
@@ -74,7 +76,7 @@ export class PushSubscriber implements Push {
   }
 
   devices(): ReturnType<Push['devices']> {
-    return toOutcome(this.context.caller.read(methods.listPushDevices, {}), ({ devices, pushEnabled }) => ({
+    return toOutcome(this.#context.caller.read(methods.listPushDevices, {}), ({ devices, pushEnabled }) => ({
       items: devices,
       ...(!pushEnabled && { warning: kTurnedOff }),
     }));
@@ -83,7 +85,7 @@ export class PushSubscriber implements Push {
   async sendTest(deviceId: bigint): Promise<Outcome> {
     const options = { attempt_ms: kTestTimeout_ms, timeout_ms: kTestTimeout_ms };
     try {
-      const { delivery } = await this.context.caller.read(methods.sendTestPush, { deviceId }, options);
+      const { delivery } = await this.#context.caller.read(methods.sendTestPush, { deviceId }, options);
       if (delivery?.succeeded) return done;
       const message = `The test wasn't delivered: ${delivery?.problem ?? ''}`;
       return { ok: false, unknown: false, reason: 'PUSH_FAILED', message };
@@ -99,7 +101,7 @@ export class PushSubscriber implements Push {
   }
 
   async #update(wanted = this.#wanted.peek()): Promise<void> {
-    const { platform, lifetime } = this.context;
+    const { platform, lifetime } = this.#context;
     const update = ++this.#updates;
     const isLatest = (): boolean => update === this.#updates && !lifetime.aborted;
     this.state.value = { kind: wanted === 'unknown' || wanted === 'no_pushes' ? 'off' : 'subscribing' };
@@ -113,7 +115,7 @@ export class PushSubscriber implements Push {
   }
 
   async #subscribe(hideText: boolean): Promise<PushState> {
-    const { caller, platform } = this.context;
+    const { caller, platform } = this.#context;
     // All calls use the same session, so that another account that logs in meanwhile is not subscribed.
     const options = { token: caller.token };
     try {
@@ -144,7 +146,7 @@ export class PushSubscriber implements Push {
   // pushes, so the failure of a step is ignored. The first step also works offline, and after a logout that
   // did not reach the cluster.
   async #unsubscribe(): Promise<void> {
-    const { caller } = this.context;
+    const { caller } = this.#context;
     const { token } = caller;
     const wasRegistered = this.#registeredAt_ms !== undefined;
     this.#registeredAt_ms = undefined;

@@ -36,8 +36,10 @@ function refusalText(parameters: URLSearchParams): string {
 
 export class SingleSignOn {
   readonly redirectUri: string;
+  readonly #context: LoginContext;
 
-  constructor(private readonly context: LoginContext) {
+  constructor(context: LoginContext) {
+    this.#context = context;
     this.redirectUri = `${context.platform.origin}/`;
   }
 
@@ -47,7 +49,7 @@ export class SingleSignOn {
       linkCode: request.linkCode ?? '',
       linkAccount: request.purpose === 'link',
     };
-    const accountId = currentAccount(this.context)?.id.toString();
+    const accountId = currentAccount(this.#context)?.id.toString();
     return toOutcome(
       this.#callerFor(request).read(methods.beginSso, message, kProviderTimeouts),
       ({ url, attempt }) => {
@@ -94,7 +96,7 @@ export class SingleSignOn {
       );
       // The action that needed the recent login must not be repeated for another account.
       if (saved.request.purpose === 'log_in_again' && session?.account?.id.toString() !== saved.accountId) {
-        if (session) await discardSession(this.context, session.token);
+        if (session) await discardSession(this.#context, session.token);
         return failure(
           'SSO_REJECTED',
           "You're logged in at the provider as someone else. Switch accounts there, and try again.",
@@ -105,7 +107,7 @@ export class SingleSignOn {
           ok: true,
           value: { takenName, choose: (name) => this.#complete({ ...saved, attempt }, { name }) },
         };
-      await switchSession(this.context, session);
+      await switchSession(this.#context, session);
       return done;
     } catch (error) {
       return toFailure(error);
@@ -113,15 +115,15 @@ export class SingleSignOn {
   }
 
   #callerFor({ purpose }: SsoRequest) {
-    return purpose === 'link' ? this.context.caller : separateCaller(this.context);
+    return purpose === 'link' ? this.#context.caller : separateCaller(this.#context);
   }
 
   #saved(): SavedAttempt[] {
-    return readJson<SavedAttempt[]>(this.context.platform.keyValue, kAttemptsKey, []);
+    return readJson<SavedAttempt[]>(this.#context.platform.keyValue, kAttemptsKey, []);
   }
 
   #save(attempts: readonly SavedAttempt[]): void {
     const valid = attempts.filter(({ begun_ms }) => Date.now() - begun_ms < kAttemptLifetime_ms);
-    this.context.platform.keyValue.set(kAttemptsKey, valid.length > 0 ? JSON.stringify(valid) : null);
+    this.#context.platform.keyValue.set(kAttemptsKey, valid.length > 0 ? JSON.stringify(valid) : null);
   }
 }

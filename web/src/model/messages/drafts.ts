@@ -37,12 +37,16 @@ const toJson = (value: unknown): string =>
 class SavedValues<T> {
   readonly all = signal<ReadonlyMap<string, T>>(new Map());
   readonly #open = new Map<string, Signal<T>>();
+  readonly #keyValue: KeyValueStore;
+  readonly #empty: T;
 
   constructor(
-    private readonly keyValue: KeyValueStore,
+    keyValue: KeyValueStore,
     readonly storageKey: string,
-    private readonly empty: T,
+    empty: T,
   ) {
+    this.#keyValue = keyValue;
+    this.#empty = empty;
     this.reload();
   }
 
@@ -51,14 +55,14 @@ class SavedValues<T> {
     batch(() => {
       this.all.value = all;
       for (const [name, value] of this.#open) {
-        const saved = all.get(name) ?? this.empty;
+        const saved = all.get(name) ?? this.#empty;
         if (toJson(saved) !== toJson(value.peek())) value.value = saved;
       }
     });
   }
 
   of(name: string): Signal<T> {
-    const value = this.#open.get(name) ?? signal(this.#read().get(name) ?? this.empty);
+    const value = this.#open.get(name) ?? signal(this.#read().get(name) ?? this.#empty);
     if (!this.#open.has(name)) {
       this.#open.set(name, value);
       // The effect looks up the name each time, because rename() can change it.
@@ -79,21 +83,21 @@ class SavedValues<T> {
 
   #save(name: string, value: T): void {
     const all = this.#read();
-    if (toJson(all.get(name) ?? this.empty) === toJson(value)) return;
-    if (value === this.empty) all.delete(name);
+    if (toJson(all.get(name) ?? this.#empty) === toJson(value)) return;
+    if (value === this.#empty) all.delete(name);
     else all.set(name, value);
     this.#write(all);
   }
 
   #write(all: ReadonlyMap<string, T>): void {
-    this.keyValue.set(this.storageKey, all.size === 0 ? null : toJson(Object.fromEntries(all)));
+    this.#keyValue.set(this.storageKey, all.size === 0 ? null : toJson(Object.fromEntries(all)));
     this.all.value = all;
   }
 
   #read(): Map<string, T> {
-    const hasIds = this.empty === null;
+    const hasIds = this.#empty === null;
     try {
-      const saved = JSON.parse(this.keyValue.get(this.storageKey) ?? '{}', (name, field: unknown) =>
+      const saved = JSON.parse(this.#keyValue.get(this.storageKey) ?? '{}', (name, field: unknown) =>
         hasIds && name.endsWith('Id') && typeof field === 'string' ? BigInt(field) : field,
       ) as Record<string, T>;
       return new Map(Object.entries(saved));

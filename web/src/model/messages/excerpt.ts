@@ -21,8 +21,10 @@ export interface ExcerptContext {
 export class Excerpt {
   readonly #window;
   #generation = 0;
+  readonly #context: ExcerptContext;
 
-  constructor(private readonly context: ExcerptContext) {
+  constructor(context: ExcerptContext) {
+    this.#context = context;
     this.#window = context.window;
   }
 
@@ -40,8 +42,8 @@ export class Excerpt {
 
   fetch(id: bigint): Promise<PagesAround> {
     return Promise.all([
-      this.context.page(id + 1n, true, kShownBeforeTarget + 1),
-      this.context.page(id, false, kShownBeforeTarget),
+      this.#context.page(id + 1n, true, kShownBeforeTarget + 1),
+      this.#context.page(id, false, kShownBeforeTarget),
     ]);
   }
 
@@ -57,7 +59,7 @@ export class Excerpt {
       this.#window.value = before?.older();
       return;
     }
-    const page = await this.context.page(before.all[0]?.id ?? 0n, true, kPageSize);
+    const page = await this.#context.page(before.all[0]?.id ?? 0n, true, kPageSize);
     this.#applyPages(
       startedIn,
       [page],
@@ -74,7 +76,7 @@ export class Excerpt {
       this.#window.value = before?.newer();
       return;
     }
-    const page = await this.context.page(before.all.at(-1)?.id ?? 0n, false, kPageSize);
+    const page = await this.#context.page(before.all.at(-1)?.id ?? 0n, false, kPageSize);
     this.#applyPages(
       startedIn,
       [page],
@@ -89,7 +91,7 @@ export class Excerpt {
     const [startedIn, before] = [this.#generation, this.#window.peek()];
     const first = before?.shown[0];
     if (!before || !first) return;
-    const page = await this.context.page(first.id - 1n, false, before.shown.length);
+    const page = await this.#context.page(first.id - 1n, false, before.shown.length);
     if (startedIn === this.#generation && mayUse(page))
       this.#applyPages(++this.#generation, [page], MessageWindow.of(page.messages, before.hasOlder));
   }
@@ -101,7 +103,7 @@ export class Excerpt {
     isAtEnd = false,
   ): void {
     if (startedIn !== this.#generation || !window) return;
-    const { end, onRead, onMerged } = this.context;
+    const { end, onRead, onMerged } = this.#context;
     batch(() => {
       this.#window.value = window;
       if (isAtEnd || (window.all.at(-1)?.id ?? 0n) >= (end.peek().all[0]?.id ?? 0n)) {

@@ -18,11 +18,12 @@ export class LinkedMessages {
   // which makes the views that show it request the message again.
   readonly #entries = new Map<bigint, Signal<ListedMessage | undefined | null>>();
   readonly #listed: (message: Message) => ListedMessage;
+  readonly #caller: FailoverCaller;
+  readonly #account: bigint;
 
-  constructor(
-    private readonly caller: FailoverCaller,
-    private readonly account: bigint,
-  ) {
+  constructor(caller: FailoverCaller, account: bigint) {
+    this.#caller = caller;
+    this.#account = account;
     this.#listed = messageLister(account);
   }
 
@@ -35,7 +36,7 @@ export class LinkedMessages {
       this.#drop([event.value.message?.id ?? 0n]);
     else if (event.case === 'deleted') this.#drop(event.value.messageIds);
     else if (event.case === 'accountGone') this.clear();
-    else if (event.case === 'roomChanged' && event.value.accountIds.includes(this.account)) this.clear();
+    else if (event.case === 'roomChanged' && event.value.accountIds.includes(this.#account)) this.clear();
   }
 
   clear(): void {
@@ -46,7 +47,7 @@ export class LinkedMessages {
     if (this.#entries.size >= kMaxEntries) this.#drop([...this.#entries.keys()].slice(0, 1));
     const entry = signal<ListedMessage | undefined | null>(undefined);
     this.#entries.set(messageId, entry);
-    const reading = this.caller.read(MessageService.method.getMessage, { messageId });
+    const reading = this.#caller.read(MessageService.method.getMessage, { messageId });
     void toOutcome(reading, ({ message }) => message).then((found) => {
       if (this.#entries.get(messageId) !== entry) return;
       if (found.ok && found.value && !found.value.details?.retracted) entry.value = this.#listed(found.value);

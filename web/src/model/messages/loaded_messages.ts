@@ -28,12 +28,15 @@ export class LoadedMessages {
   // position is missing, it has been deleted or is older than the loaded messages.
   lowestPagePosition = 0n;
   readonly #joins = signal<ReadonlyMap<bigint, JoinNotice>>(new Map());
+  readonly #account: bigint;
+  readonly #peer: TimelinePeer;
+  readonly #threadId: bigint | undefined;
 
-  constructor(
-    private readonly account: bigint,
-    private readonly peer: TimelinePeer,
-    private readonly threadId: bigint | undefined,
-  ) {}
+  constructor(account: bigint, peer: TimelinePeer, threadId: bigint | undefined) {
+    this.#account = account;
+    this.#peer = peer;
+    this.#threadId = threadId;
+  }
 
   get all(): readonly Message[] {
     return [...(this.excerpt.peek()?.all ?? []), ...this.end.peek().all];
@@ -53,7 +56,7 @@ export class LoadedMessages {
         return;
       case 'messageChanged': {
         const { message } = event.value;
-        if (!isLate && message && this.peer.hasMessage(message))
+        if (!isLate && message && this.#peer.hasMessage(message))
           this.change((window) => window.withChanged(message));
         return;
       }
@@ -62,7 +65,7 @@ export class LoadedMessages {
         return;
       case 'personalChange': {
         const message = this.all.find(({ id }) => id === markedUnreadBy(response)?.messageId);
-        if (!isLate && message?.recipientId === this.account && message.senderId !== this.account)
+        if (!isLate && message?.recipientId === this.#account && message.senderId !== this.#account)
           this.change((window) => window.withRead(new Set([message.id]), false));
         return;
       }
@@ -70,15 +73,15 @@ export class LoadedMessages {
         this.drop(event.value.messageIds);
         return;
       case 'roomChanged':
-        if (event.value.change === MemberChange.ADD && event.value.room?.id === this.peer.roomId)
+        if (event.value.change === MemberChange.ADD && event.value.room?.id === this.#peer.roomId)
           this.#addLiveJoin(position, event.value.accountIds);
         return;
       case 'accountGone':
-        if (event.value.accountId !== this.peer.id.peek()) return;
-        this.peer.isGone.value = true;
+        if (event.value.accountId !== this.#peer.id.peek()) return;
+        this.#peer.isGone.value = true;
         // Drop the user's own messages, because the cluster hides messages to a deleted account from their
         // sender too.
-        this.drop(this.all.filter(({ senderId }) => senderId === this.account).map(({ id }) => id));
+        this.drop(this.all.filter(({ senderId }) => senderId === this.#account).map(({ id }) => id));
         return;
       default:
         return;
@@ -89,10 +92,10 @@ export class LoadedMessages {
   // conversation or thread.
   add(message: Message): void {
     const belongs =
-      this.threadId === undefined ? !message.details?.threadOnly : threadIdOf(message) === this.threadId;
-    if (!belongs || !this.peer.hasMessage(message)) return;
+      this.#threadId === undefined ? !message.details?.threadOnly : threadIdOf(message) === this.#threadId;
+    if (!belongs || !this.#peer.hasMessage(message)) return;
     batch(() => {
-      this.peer.conversationId.value = message.conversationId;
+      this.#peer.conversationId.value = message.conversationId;
       this.end.value = this.end.peek().with(message);
     });
   }
@@ -128,7 +131,7 @@ export class LoadedMessages {
   // Adds a join notice for an event. The event has no time, so the notice shows the browser's current time
   // until the next reload.
   #addLiveJoin(position: bigint, ids: readonly bigint[]): void {
-    if (this.threadId !== undefined || ids.length === 0 || this.#joins.peek().has(position)) return;
+    if (this.#threadId !== undefined || ids.length === 0 || this.#joins.peek().has(position)) return;
     const notice = { position, at: new Date(), accountIds: ids.slice(0, kMaxJoinedIds), count: ids.length };
     this.#joins.value = new Map(this.#joins.peek()).set(position, notice);
   }

@@ -80,13 +80,16 @@ export class MessageLoader {
   #cached: CachedList<typeof ListMessagesResponseSchema> | undefined;
   readonly #lifetime = new AbortController();
   readonly #stopCaching: () => void;
+  readonly #context: LoaderContext;
+  readonly #peer: TimelinePeer;
+  readonly #messages: LoadedMessages;
+  readonly #options: LoaderOptions;
 
-  constructor(
-    private readonly context: LoaderContext,
-    private readonly peer: TimelinePeer,
-    private readonly messages: LoadedMessages,
-    private readonly options: LoaderOptions,
-  ) {
+  constructor(context: LoaderContext, peer: TimelinePeer, messages: LoadedMessages, options: LoaderOptions) {
+    this.#context = context;
+    this.#peer = peer;
+    this.#messages = messages;
+    this.#options = options;
     this.#guard = new RollbackGuard(context.feed);
     this.excerpt = new Excerpt({
       end: messages.end,
@@ -109,13 +112,13 @@ export class MessageLoader {
   }
 
   page(request: MessageInitShape<typeof ListMessagesRequestSchema>): Promise<ListMessagesResponse> {
-    const { threadId = 0n, isPreview } = this.options;
-    const conversationId = this.peer.conversationId.peek();
-    return this.context.reader.read(MessageService.method.listMessages, (stale) => ({
-      ...(conversationId === undefined ? { peer: this.peer.name.peek() } : { conversationId }),
+    const { threadId = 0n, isPreview } = this.#options;
+    const conversationId = this.#peer.conversationId.peek();
+    return this.#context.reader.read(MessageService.method.listMessages, (stale) => ({
+      ...(conversationId === undefined ? { peer: this.#peer.name.peek() } : { conversationId }),
       threadId,
       hideThreadReplies: threadId === 0n,
-      includeJoins: threadId === 0n && this.peer.roomId !== undefined,
+      includeJoins: threadId === 0n && this.#peer.roomId !== undefined,
       preview: isPreview,
       newestFirst: true,
       ...(request as object),
@@ -124,14 +127,14 @@ export class MessageLoader {
   }
 
   async loadOlder(): Promise<void> {
-    const { end, excerpt } = this.messages;
+    const { end, excerpt } = this.#messages;
     if (excerpt.peek()) return this.#extendExcerpt('older');
     if (end.peek().needsOlderPage && this.loading.peek() === null) await this.#loadOlderPage();
     else end.value = end.peek().older();
   }
 
   async loadNewer(): Promise<void> {
-    const { end, excerpt } = this.messages;
+    const { end, excerpt } = this.#messages;
     if (excerpt.peek()) return this.#extendExcerpt('newer');
     end.value = end.peek().newer();
   }
@@ -154,14 +157,14 @@ export class MessageLoader {
     // `loaded` returns the messages that this reload must fetch again. It is empty in the first load, even if
     // cached messages are shown, because fetching back to those could mean fetching the many messages that
     // were sent since they were cached.
-    const loaded = (): readonly Message[] => (this.#guard.hasLoaded ? this.messages.end.peek().all : []);
+    const loaded = (): readonly Message[] => (this.#guard.hasLoaded ? this.#messages.end.peek().all : []);
     try {
-      await this.peer.resolve();
-      await this.options.prepare();
+      await this.#peer.resolve();
+      await this.#options.prepare();
       const pages: ListMessagesResponse[] = [];
       const newestFirst: Message[] = [];
       let asOf = kMaxPosition;
-      let wanted = Math.max(this.options.missingUnread([]), loaded().length, kPageSize);
+      let wanted = Math.max(this.#options.missingUnread([]), loaded().length, kPageSize);
       let pageToken = '';
       do {
         const page = await this.page({ pageToken, pageSize: Math.min(wanted, kMaxPageSize) });
@@ -172,17 +175,17 @@ export class MessageLoader {
         newestFirst.push(...page.messages);
         pageToken = page.nextPageToken;
         const lacksLoaded = (newestFirst.at(-1)?.id ?? 0n) > (loaded()[0]?.id ?? kMaxPosition);
-        wanted = lacksLoaded ? kMaxPageSize : this.options.missingUnread(newestFirst);
+        wanted = lacksLoaded ? kMaxPageSize : this.#options.missingUnread(newestFirst);
       } while (pageToken !== '' && wanted > 0);
       const isFirst = !this.#guard.hasLoaded;
-      const { startId = kMaxPosition } = this.options;
+      const { startId = kMaxPosition } = this.#options;
       const needsExcerpt = isFirst && pageToken !== '' && startId < (newestFirst.at(-1)?.id ?? 0n);
       const around = needsExcerpt ? await this.excerpt.fetch(startId) : undefined;
       if (isSuperseded()) return this.#onSuperseded();
       batch(() => {
         this.#replace(pages, asOf);
         if (around) this.excerpt.show(around);
-        this.options.onReloaded();
+        this.#options.onReloaded();
       });
       if (!isFirst) await this.#reloadExcerpt();
       return true;
@@ -194,7 +197,7 @@ export class MessageLoader {
 
   apply(event: WatchResponse): void {
     this.#guard.recordEvent(event);
-    this.messages.apply(event);
+    this.#messages.apply(event);
   }
 
   // If a lagging node returns older data, the excerpt keeps its messages and another reload is scheduled.
@@ -217,7 +220,7 @@ export class MessageLoader {
 
   async #loadOlderPage(): Promise<void> {
     const load = ++this.#loads;
-    const { end } = this.messages;
+    const { end } = this.#messages;
     this.loading.value = 'older';
     try {
       const beyondId = this.#olderToken === '' ? (end.peek().all[0]?.id ?? 0n) : 0n;
@@ -225,7 +228,7 @@ export class MessageLoader {
       if (load !== this.#loads || this.#lifetime.signal.aborted) return;
       // Drop the page if the user has jumped meanwhile. It may overlap the excerpt with older versions, which
       // would replace the excerpt's messages in a merge.
-      if (this.messages.excerpt.peek()) {
+      if (this.#messages.excerpt.peek()) {
         this.loading.value = null;
         return;
       }
@@ -238,7 +241,7 @@ export class MessageLoader {
         this.#olderToken = page.nextPageToken;
         this.error.value = null;
         this.loading.value = null;
-        this.options.onOlderPage(older);
+        this.#options.onOlderPage(older);
         this.#onPage(page);
       });
     } catch (error) {
@@ -258,13 +261,13 @@ export class MessageLoader {
 
   #recordPage(page: ListMessagesResponse): void {
     const source = sourceOf(page);
-    this.messages.addJoins(page.joins);
-    this.messages.lowestPagePosition = minPosition(this.messages.lowestPagePosition, source.position);
+    this.#messages.addJoins(page.joins);
+    this.#messages.lowestPagePosition = minPosition(this.#messages.lowestPagePosition, source.position);
     this.#guard.recordPage(source);
   }
 
   #applyLaterEvents({ position, clusterId }: ResponseSource): void {
-    const { feed } = this.context;
+    const { feed } = this.#context;
     // A restored cluster can answer before the feed has noticed the restore. The buffered events would then bring
     // back messages that the restore lost. The timeline is reloaded when the feed moves to the restored cluster.
     if (clusterId !== feed.clusterId) return;
@@ -295,7 +298,7 @@ export class MessageLoader {
   // The effect of every event on the messages can be computed, so a response is complete if all later events are
   // buffered.
   #isRollback(source: ResponseSource): boolean {
-    return this.#guard.isRollback({ ...source, isComplete: this.context.feed.hasAllSince(source.position) });
+    return this.#guard.isRollback({ ...source, isComplete: this.#context.feed.hasAllSince(source.position) });
   }
 
   #keepLoaded(): true {
@@ -309,14 +312,14 @@ export class MessageLoader {
     this.error.value = errorMessage(error);
     if (error.kind === 'unavailable') return false;
     // No account has this name, so there is nothing to show and no message can be sent.
-    if (error.reason === 'ACCOUNT_NOT_FOUND') this.peer.isGone.value = true;
+    if (error.reason === 'ACCOUNT_NOT_FOUND') this.#peer.isGone.value = true;
     this.loading.value = null;
     return true;
   }
 
   // Replaces the main window with the pages of a reload, newest page first. `asOf` is their lowest position.
   #replace(pages: readonly ListMessagesResponse[], asOf: bigint): void {
-    const { end } = this.messages;
+    const { end } = this.#messages;
     const response = pages.flatMap(({ messages }) => messages).reverse();
     const olderToken = pages.at(-1)?.nextPageToken ?? '';
     // A cluster that was restored from a backup has a new id, and may lack the newest messages and positions.
@@ -326,16 +329,16 @@ export class MessageLoader {
     // In the first load, start from an empty window. Otherwise the range of the cached messages would decide
     // which of the new messages are shown.
     const before = this.#guard.hasLoaded ? end.peek() : MessageWindow.empty;
-    if (!isSameCluster) this.messages.clearJoins();
+    if (!isSameCluster) this.#messages.clearJoins();
     this.#guard.recordLoad(source);
-    this.messages.lowestPagePosition = asOf;
+    this.#messages.lowestPagePosition = asOf;
     for (const page of pages) this.#recordPage(page);
     end.value = before.replacedBy(all, olderToken !== '');
     this.#olderToken = olderToken;
     this.error.value = null;
     this.loading.value = null;
     const newest = all.at(-1);
-    if (newest) this.peer.conversationId.value = newest.conversationId;
+    if (newest) this.#peer.conversationId.value = newest.conversationId;
     this.#isBehind = false;
     this.#applyLaterEvents(source);
   }
@@ -345,24 +348,24 @@ export class MessageLoader {
   // sent may be known only from the send's response, because its event has not arrived yet.
   #newerThan(response: readonly Message[], asOf: bigint): readonly Message[] {
     const newest = response.at(-1)?.id ?? 0n;
-    return this.messages.end.peek().all.filter((message) => message.id > asOf && message.id > newest);
+    return this.#messages.end.peek().all.filter((message) => message.id > asOf && message.id > newest);
   }
 
   // The cached newest page, which lets the conversation open while no node is reachable. Threads and previews
   // are not cached.
   get #cache(): CachedList<typeof ListMessagesResponseSchema> | undefined {
-    const id = this.peer.conversationId.peek();
-    if (id === undefined || this.options.threadId !== undefined || this.options.isPreview) return undefined;
+    const id = this.#peer.conversationId.peek();
+    if (id === undefined || this.#options.threadId !== undefined || this.#options.isPreview) return undefined;
     return (this.#cached ??= new CachedList(
-      this.context.store,
-      `${this.context.account.toString()}.c${id.toString()}`,
+      this.#context.store,
+      `${this.#context.account.toString()}.c${id.toString()}`,
       ListMessagesResponseSchema,
-      () => ({ messages: this.messages.end.peek().all.slice(-kPageSize) }),
+      () => ({ messages: this.#messages.end.peek().all.slice(-kPageSize) }),
     ));
   }
 
   async #showCached(): Promise<void> {
-    const { end } = this.messages;
+    const { end } = this.#messages;
     const isNeeded = (): boolean => this.loading.peek() === 'first' && end.peek().all.length === 0;
     const cached = isNeeded() ? await this.#cache?.loadCached() : undefined;
     if (cached && isNeeded()) end.value = MessageWindow.of(cached.messages, false);

@@ -45,15 +45,23 @@ export class Reading {
   readonly #seenHere = signal<ReadonlySet<bigint>>(new Set());
   // The message that the user opened from Activity. Its activity item may be marked as read even while
   // reading is paused.
-  private openedItem: bigint | undefined;
+  #openedItem: bigint | undefined;
   #openedAt: bigint | undefined; // The id of the newest message at the first load.
+  readonly #context: ReadingContext;
+  readonly #messages: LoadedMessages;
+  readonly #shown: ShownMessages;
+  readonly #options: ReadingOptions;
 
   constructor(
-    private readonly context: ReadingContext,
-    private readonly messages: LoadedMessages,
-    private readonly shown: ShownMessages,
-    private readonly options: ReadingOptions,
+    context: ReadingContext,
+    messages: LoadedMessages,
+    shown: ShownMessages,
+    options: ReadingOptions,
   ) {
+    this.#context = context;
+    this.#messages = messages;
+    this.#shown = shown;
+    this.#options = options;
     // When marking as read is switched on, the messages seen while it was off count as unseen again.
     this.close = effect(() => {
       if (context.readState.isEnabled.value) this.#seenHere.value = new Set();
@@ -62,11 +70,11 @@ export class Reading {
 
   // Records which message is the newest when the conversation is opened. Called after the first load.
   begin(): void {
-    this.#openedAt = this.messages.end.peek().all.at(-1)?.id ?? 0n;
+    this.#openedAt = this.#messages.end.peek().all.at(-1)?.id ?? 0n;
   }
 
   pauseForJump(openedItem?: bigint): void {
-    this.openedItem = openedItem;
+    this.#openedItem = openedItem;
     if (!this.#pause.peek()) this.#pause.value = 'jump';
   }
 
@@ -78,40 +86,40 @@ export class Reading {
   // zero if marking as read is off, because the first unread message is then not a useful place to open.
   missingUnread(newestFirst: readonly Message[]): number {
     if (!this.#isEnabled || newestFirst.length >= kMaxLoadedUnread) return 0;
-    const missing = this.options.unreadCount() - this.#unreadIn(newestFirst).length;
+    const missing = this.#options.unreadCount() - this.#unreadIn(newestFirst).length;
     if (missing > 0) return missing + kShownBeforeTarget;
     // The unread count may not have loaded yet. If the oldest fetched message from another account is unread,
     // older ones may be unread too, so ask for another page.
-    const oldestReceived = newestFirst.findLast(({ senderId }) => senderId !== this.context.account);
-    return oldestReceived && this.shown.isUnread(oldestReceived) ? kMaxPageSize : 0;
+    const oldestReceived = newestFirst.findLast(({ senderId }) => senderId !== this.#context.account);
+    return oldestReceived && this.#shown.isUnread(oldestReceived) ? kMaxPageSize : 0;
   }
 
   // Moves the "New messages" divider to the first unseen one of `messages`, and returns that message.
-  moveDivider(messages = this.messages.end.peek().all): Message | undefined {
+  moveDivider(messages = this.#messages.end.peek().all): Message | undefined {
     const first = messages.find((message) => this.#isUnseen(message));
-    if (first) this.firstUnreadKey.value = this.shown.keyOf(first);
+    if (first) this.firstUnreadKey.value = this.#shown.keyOf(first);
     return first;
   }
 
   markSeen(ids: readonly bigint[]): void {
-    if (this.options.isPreview) return;
-    const { activity, readState } = this.context;
+    if (this.#options.isPreview) return;
+    const { activity, readState } = this.#context;
     const isPaused = this.isPaused.peek();
     readState.addItems(
-      ids.filter((id) => activity.unreadMessages.peek().has(id) && (!isPaused || id === this.openedItem)),
+      ids.filter((id) => activity.unreadMessages.peek().has(id) && (!isPaused || id === this.#openedItem)),
     );
     const wanted = new Set(ids);
     if (isPaused) this.#markUpToOpenedItem(wanted);
-    else this.#markRead(this.messages.all.filter(({ id }) => wanted.has(id)));
+    else this.#markRead(this.#messages.all.filter(({ id }) => wanted.has(id)));
   }
 
   // Called while reading is paused. If the user opened a reply from Activity, marks the thread as read up to
   // that reply, so that the thread's own item does not stay unread. Does nothing if an earlier unread reply
   // is off screen.
   #markUpToOpenedItem(visible: ReadonlySet<bigint>): void {
-    const { openedItem } = this;
-    if (!this.options.isThread || openedItem === undefined || !visible.has(openedItem)) return;
-    const { all, hasOlderPages } = this.messages.shown.peek();
+    const openedItem = this.#openedItem;
+    if (!this.#options.isThread || openedItem === undefined || !visible.has(openedItem)) return;
+    const { all, hasOlderPages } = this.#messages.shown.peek();
     const earlier = all.filter(({ id }) => id <= openedItem);
     if (hasOlderPages && this.#mayBeUnreadAbove(earlier, 0)) return;
     if (this.#unreadIn(earlier).every((id) => visible.has(id))) this.#markRead(earlier);
@@ -120,25 +128,25 @@ export class Reading {
   // Called when deleting these messages has failed. Their queued read marks were dropped when the deletion
   // began, so this queues them again.
   restoreMarks(ids: readonly bigint[]): void {
-    this.context.readState.direct.add(ids.filter((id) => this.#seenHere.peek().has(id)));
+    this.#context.readState.direct.add(ids.filter((id) => this.#seenHere.peek().has(id)));
   }
 
   // Marks all messages as read. Their activity items stay unread, because the user has not seen the messages.
   markAllSeen(): void {
-    if (this.options.isPreview) return;
+    if (this.#options.isPreview) return;
     this.#pause.value = undefined;
-    const { all, hasOlderPages } = this.messages.end.peek();
-    const left = this.options.unreadCount() - this.#unreadIn(all).length;
-    const isAbove = !this.options.advance && hasOlderPages && this.#mayBeUnreadAbove(all, left);
+    const { all, hasOlderPages } = this.#messages.end.peek();
+    const left = this.#options.unreadCount() - this.#unreadIn(all).length;
+    const isAbove = !this.#options.advance && hasOlderPages && this.#mayBeUnreadAbove(all, left);
     this.#markRead(all.filter((message) => this.#isUnseen(message)));
-    if (isAbove) void this.context.readState.direct.addAll(this.#unreadAbove(all[0]?.id ?? 0n, left));
+    if (isAbove) void this.#context.readState.direct.addAll(this.#unreadAbove(all[0]?.id ?? 0n, left));
   }
 
   async markUnread(id: bigint): Promise<Outcome> {
     const before = this.#pause.peek();
     this.#pause.value = 'marked_unread';
-    this.openedItem = undefined;
-    const outcome = await this.context.readState.markUnread(id);
+    this.#openedItem = undefined;
+    const outcome = await this.#context.readState.markUnread(id);
     if (!outcome.ok && !outcome.unknown) this.#pause.value = before;
     return outcome;
   }
@@ -146,48 +154,48 @@ export class Reading {
   // Called when the user has marked a message of this conversation as unread, in this tab or in another
   // client.
   onMarkedUnread(id: bigint): void {
-    const message = this.messages.all.find((each) => each.id === id);
+    const message = this.#messages.all.find((each) => each.id === id);
     batch(() => {
       this.pauseForJump();
       this.#seenHere.value = new Set([...this.#seenHere.peek()].filter((seen) => seen < id));
-      if (message) this.firstUnreadKey.value = this.shown.keyOf(message);
+      if (message) this.firstUnreadKey.value = this.#shown.keyOf(message);
     });
   }
 
   get #isEnabled(): boolean {
-    return this.context.readState.isEnabled.peek();
+    return this.#context.readState.isEnabled.peek();
   }
 
   #unreadIn(messages: readonly Message[]): bigint[] {
-    return messages.filter((message) => this.shown.isUnread(message)).map(({ id }) => id);
+    return messages.filter((message) => this.#shown.isUnread(message)).map(({ id }) => id);
   }
 
   #markRead(messages: readonly Message[]): void {
-    const { advance } = this.options;
+    const { advance } = this.#options;
     // Until the first load, only the newest cached messages may be on screen. Advancing the read position to
     // them would also mark all earlier messages as read, although the user has not seen those.
     if (advance && this.#openedAt === undefined) return;
     const unread = this.#unreadIn(messages);
     if (unread.some((id) => !this.#seenHere.peek().has(id)))
       this.#seenHere.value = new Set([...this.#seenHere.peek(), ...unread]);
-    if (!advance) this.context.readState.direct.add(unread);
+    if (!advance) this.#context.readState.direct.add(unread);
     else if (this.#isEnabled) advance(unread.at(-1) ?? 0n);
   }
 
   // Whether the message is unread and has not been on screen yet. If marking as read is off, old messages
   // stay unread forever, so only those that arrived after the conversation was opened count as unseen.
   #isUnseen(message: Message): boolean {
-    const isNew = this.context.readState.isEnabled.value || message.id > (this.#openedAt ?? kMaxPosition);
-    return isNew && this.shown.isUnread(message) && !this.#seenHere.value.has(message.id);
+    const isNew = this.#context.readState.isEnabled.value || message.id > (this.#openedAt ?? kMaxPosition);
+    return isNew && this.#shown.isUnread(message) && !this.#seenHere.value.has(message.id);
   }
 
   #countUnseen(): UnseenMessages {
-    const { all, first, last } = this.messages.end.value;
+    const { all, first, last } = this.#messages.end.value;
     const unseenIn = (messages: readonly Message[]) => messages.filter((message) => this.#isUnseen(message));
-    if (this.messages.excerpt.value) return { above: 0, shown: new Set(), below: unseenIn(all).length };
+    if (this.#messages.excerpt.value) return { above: 0, shown: new Set(), below: unseenIn(all).length };
     return {
       above: unseenIn(all.slice(0, first)).length,
-      shown: new Set(unseenIn(all.slice(first, last)).map((message) => this.shown.keyOf(message))),
+      shown: new Set(unseenIn(all.slice(first, last)).map((message) => this.#shown.keyOf(message))),
       below: unseenIn(all.slice(last)).length,
     };
   }
@@ -195,8 +203,8 @@ export class Reading {
   // Whether there may be unread messages older than `messages`. `left` is the conversation's unread count
   // minus the unread messages that have been found so far.
   #mayBeUnreadAbove(messages: readonly Message[], left: number): boolean {
-    const oldestReceived = messages.find(({ senderId }) => senderId !== this.context.account);
-    return this.#isEnabled && (left > 0 || !oldestReceived || this.shown.isUnread(oldestReceived));
+    const oldestReceived = messages.find(({ senderId }) => senderId !== this.#context.account);
+    return this.#isEnabled && (left > 0 || !oldestReceived || this.#shown.isUnread(oldestReceived));
   }
 
   // Returns a function that fetches the ids of the unread messages before `beyondId`, one page per call, and
@@ -206,7 +214,7 @@ export class Reading {
     let hasMore = true;
     return async () => {
       if (!hasMore) return undefined;
-      const page = await this.options.page({ beyondId, pageSize: kMaxPageSize });
+      const page = await this.#options.page({ beyondId, pageSize: kMaxPageSize });
       const messages = page.messages.reverse();
       const unread = this.#unreadIn(messages);
       left -= unread.length;

@@ -34,39 +34,41 @@ export function messageLister(account: bigint): (message: Message) => ListedMess
 export class ShownMessages {
   // An unchanged message maps to the same object, so that the views render only what has changed.
   readonly #cache = new WeakMap<Message, ShownMessage>();
+  readonly #account: bigint;
+  readonly #timeline: ShownIn | undefined;
 
-  constructor(
-    private readonly account: bigint,
-    private readonly timeline?: ShownIn,
-  ) {}
+  constructor(account: bigint, timeline?: ShownIn) {
+    this.#account = account;
+    this.#timeline = timeline;
+  }
 
   keyOf(message: Message): string {
-    return this.timeline?.outbox.keys.get(message.requestId) ?? `m${message.id.toString()}`;
+    return this.#timeline?.outbox.keys.get(message.requestId) ?? `m${message.id.toString()}`;
   }
 
   isUnread(message: Message): boolean {
-    if (message.senderId === this.account) return false;
-    if (message.roomId !== 0n) return message.id > (this.timeline?.readUpTo() ?? kMaxPosition);
+    if (message.senderId === this.#account) return false;
+    if (message.roomId !== 0n) return message.id > (this.#timeline?.readUpTo() ?? kMaxPosition);
     // When a thread of a direct conversation is open, its first message is never shown as unread there. The
     // thread's timeline could not clear that mark, because only the conversation's own timeline marks that
     // message as read.
-    return message.recipientId === this.account && !message.read && message.id !== this.timeline?.threadId;
+    return message.recipientId === this.#account && !message.read && message.id !== this.#timeline?.threadId;
   }
 
   ofMessage(message: Message): ShownMessage {
     const before = this.#cache.get(message);
     const key = this.keyOf(message);
     const unread = this.isUnread(message);
-    const unreadActivity = this.timeline?.hasUnreadActivity(message.id) ?? false;
+    const unreadActivity = this.#timeline?.hasUnreadActivity(message.id) ?? false;
     if (before?.key === key && before.unread === unread && before.unreadActivity === unreadActivity)
       return before;
     const details = fullDetailsOf(message);
     const { threadId, threadOnly = false } = message.details ?? {};
-    const mine = message.senderId === this.account;
+    const mine = message.senderId === this.#account;
     const at = dateOf(message.sentAt);
     const files =
       details?.files.map(shownFile) ??
-      this.timeline?.outbox.files.get(message.requestId)?.map((file) => ({ id: 0n, ...file })) ??
+      this.#timeline?.outbox.files.get(message.requestId)?.map((file) => ({ id: 0n, ...file })) ??
       [];
     const shown: ShownMessage = {
       key,
@@ -94,7 +96,7 @@ export class ShownMessages {
   #ofDetails(message: Message, details: MessageDetails): Partial<ShownMessage> {
     const { replyTo, thread } = details;
     return {
-      replyTo: replyTo?.messageId === this.timeline?.threadId ? undefined : replyTo,
+      replyTo: replyTo?.messageId === this.#timeline?.threadId ? undefined : replyTo,
       edited: details.editedAt !== undefined,
       retracted: details.retracted,
       pinned: details.pinned,
@@ -103,7 +105,7 @@ export class ShownMessages {
         ids: details.mentionedIds,
         all: details.mentionsAll,
         here: details.mentionsHere,
-        me: mentions(message, this.account),
+        me: mentions(message, this.#account),
       },
       ...(thread && { thread: { ...thread, lastReplyAt: dateOf(thread.lastReply?.sentAt) } }),
     };
@@ -115,7 +117,7 @@ export class ShownMessages {
       key: entry.key,
       ...(entry.requestId === undefined ? {} : { requestId: entry.requestId }),
       mine: true,
-      senderId: this.account,
+      senderId: this.#account,
       body: textOf(entry) ?? '',
       ...(entry.files && {
         files: entry.files.map((file, index) => ({ ...file, id: 0n, outboxRef: { key: entry.key, index } })),

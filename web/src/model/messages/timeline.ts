@@ -103,13 +103,15 @@ export class ConversationTimeline implements Timeline {
   // the current or next load fetches them, and 'skipped' that the timeline opened at a given message without
   // them.
   #unreadRange: 'skipped' | 'wanted' | 'loaded';
+  readonly #options: OpenOptions;
 
   constructor(
     protected readonly context: TimelineContext,
     peer: Peer,
-    private readonly options: OpenOptions = {},
+    options: OpenOptions = {},
     readonly threadId: bigint | undefined = undefined,
   ) {
+    this.#options = options;
     const { account, drafts, outbox, activity } = context;
     const identity = (this.identity = new TimelinePeer(context, peer));
     ({ key: this.key, conversationId: this.conversationId, name: this.peer } = identity);
@@ -154,7 +156,7 @@ export class ConversationTimeline implements Timeline {
     return new MessageLoader(this.context, this.identity, this.#loaded, {
       threadId: this.threadId,
       isPreview: this.isPreview,
-      startId: this.options.at ?? this.#anchor?.messageId,
+      startId: this.#options.at ?? this.#anchor?.messageId,
       prepare: () => this.prepareReload(),
       missingUnread: (messages) =>
         this.#unreadRange === 'wanted' ? this.#reading.missingUnread(messages) : 0,
@@ -310,7 +312,7 @@ export class ConversationTimeline implements Timeline {
 
   // Chooses the message at which the timeline opens, and shows only a small range of the loaded messages around it.
   #moveToStart(): StartPosition {
-    const { at } = this.options;
+    const { at } = this.#options;
     const { end, excerpt } = this.#loaded;
     const lacksUnread = at !== undefined && this.#reading.missingUnread(end.peek().all.slice().reverse()) > 0;
     const firstUnread = lacksUnread ? undefined : this.#reading.moveDivider();

@@ -28,11 +28,10 @@ export class TimelinePeer {
   );
   readonly roomId: bigint | undefined;
   readonly close: () => void;
+  readonly #context: PeerContext;
 
-  constructor(
-    private readonly context: PeerContext,
-    peer: Peer,
-  ) {
+  constructor(context: PeerContext, peer: Peer) {
+    this.#context = context;
     this.name = signal(peer.name);
     this.roomId = isRoom(peer.name) ? peer.conversationId : undefined;
     this.#update(peer);
@@ -56,7 +55,7 @@ export class TimelinePeer {
   async resolve(): Promise<void> {
     if (this.id.peek() !== undefined || this.conversationId.peek() !== undefined) return;
     const name = this.name.peek();
-    const response = await this.context.reader.read(AccountService.method.getAccount, (stale) => ({
+    const response = await this.#context.reader.read(AccountService.method.getAccount, (stale) => ({
       name,
       stale,
     }));
@@ -66,7 +65,7 @@ export class TimelinePeer {
   hasMessage(message: Message): boolean {
     const id = this.conversationId.peek();
     return id === undefined
-      ? peerOf(message, this.context.account).id === this.id.peek()
+      ? peerOf(message, this.#context.account).id === this.id.peek()
       : id === message.conversationId;
   }
 
@@ -84,7 +83,7 @@ export class TimelinePeer {
       const id = this.id.peek();
       const known = { ...peer, ...(id === undefined ? {} : { id }) };
       const row =
-        this.conversationId.peek() === undefined ? this.context.conversations.find(known) : undefined;
+        this.conversationId.peek() === undefined ? this.#context.conversations.find(known) : undefined;
       this.id.value = peer.id ?? id ?? row?.peerId;
       this.conversationId.value = peer.conversationId ?? this.conversationId.peek() ?? row?.id;
     });

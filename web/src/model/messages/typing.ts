@@ -21,11 +21,13 @@ const keyOf = (notice: TypingNotice): string =>
 export class TypingIndicators {
   readonly #typists = signal<ReadonlyMap<string, Typist>>(new Map());
   #lastReport = { place: '', at_ms: 0 };
+  readonly #caller: FailoverCaller;
+  readonly #mayReport: () => boolean;
 
-  constructor(
-    private readonly caller: FailoverCaller,
-    private readonly mayReport: () => boolean,
-  ) {}
+  constructor(caller: FailoverCaller, mayReport: () => boolean) {
+    this.#caller = caller;
+    this.#mayReport = mayReport;
+  }
 
   close(): void {
     for (const { timer } of this.#typists.peek().values()) clearTimeout(timer);
@@ -45,9 +47,9 @@ export class TypingIndicators {
   report(conversationId: bigint, threadId = 0n): void {
     const place = [conversationId, threadId].join();
     const isRecent = Math.abs(Date.now() - this.#lastReport.at_ms) < kReportInterval_ms;
-    if ((isRecent && place === this.#lastReport.place) || !this.mayReport()) return;
+    if ((isRecent && place === this.#lastReport.place) || !this.#mayReport()) return;
     this.#lastReport = { place, at_ms: Date.now() };
-    const { caller } = this;
+    const caller = this.#caller;
     const request = { conversationId, threadId };
     void caller.callOnce(MessageService.method.sendTyping, request, caller.nodes.pick(), kShown_ms);
   }

@@ -67,7 +67,7 @@ export class Outbox {
   readonly storageProblem = computed(() => {
     if (this.#unsent.value.some(isInMemory))
       return 'This browser could not save your message. Keep this tab open until the message has been sent.';
-    if (this.#unsent.value.length > 0 && this.context.store.isFailing.value)
+    if (this.#unsent.value.length > 0 && this.#context.store.isFailing.value)
       return "Some messages can't be sent because this browser's storage isn't working. Parley keeps trying. Reloading the page may help.";
     return null;
   });
@@ -83,8 +83,10 @@ export class Outbox {
   #adding = 0;
   #loads = 0;
   #shownLoad = 0;
+  readonly #context: OutboxContext;
 
-  constructor(private readonly context: OutboxContext) {
+  constructor(context: OutboxContext) {
+    this.#context = context;
     this.uploads = new UploadScheduler(context, () => this.#changed());
     context.tabs.listen((message) => {
       if (message.kind !== 'outbox') return;
@@ -138,7 +140,7 @@ export class Outbox {
     attachments?: readonly Attachment[],
   ): Promise<void> {
     const key = `o${crypto.getRandomValues(new Uint32Array(3)).join('-')}`;
-    const { account, store } = this.context;
+    const { account, store } = this.#context;
     const id = recipientId === undefined ? {} : { recipientId: recipientId.toString() };
     const files = attachments && { files: attachments.map(({ facts }) => facts) };
     this.#adding += 1;
@@ -163,7 +165,8 @@ export class Outbox {
     // Delete the discarded entry's uploaded files, unless the entry is still in the outbox or was marked as
     // not retryable. In the latter case the message may have been sent after all, and would need the files.
     if (after || before?.canRetry === false) return;
-    for (const { id } of before?.files ?? []) if (id !== undefined) deleteUnsentFile(this.context.caller, id);
+    for (const { id } of before?.files ?? [])
+      if (id !== undefined) deleteUnsentFile(this.#context.caller, id);
   }
 
   // Removes the entry whose message has arrived as an event. It is committed even if the response was lost.
@@ -188,27 +191,27 @@ export class Outbox {
   ): Promise<Change | undefined> {
     const entry = this.entries.value.find((each) => each.key === key);
     if (!entry) return undefined;
-    const result = await this.context.store.update(entry.sequence, change).catch(ignoreDatabaseError);
+    const result = await this.#context.store.update(entry.sequence, change).catch(ignoreDatabaseError);
     await this.#changed();
     return result;
   }
 
   async #changed(sent?: Message): Promise<void> {
-    this.context.tabs.post({ kind: 'outbox', ...(sent ? { sent: toBinary(MessageSchema, sent) } : {}) });
+    this.#context.tabs.post({ kind: 'outbox', ...(sent ? { sent: toBinary(MessageSchema, sent) } : {}) });
     await this.#reload();
   }
 
   async #announceAttempt({ key, requestId }: OutboxEntry): Promise<void> {
     if (requestId !== undefined) {
       this.keys.set(requestId, key);
-      this.context.tabs.post({ kind: 'outbox', begun: { key, requestId } });
+      this.#context.tabs.post({ kind: 'outbox', begun: { key, requestId } });
     }
     await this.#reload();
   }
 
   async #reload(): Promise<void> {
     const load = ++this.#loads;
-    const entries = await this.context.store.list(this.context.account);
+    const entries = await this.#context.store.list(this.#context.account);
     if (load < this.#shownLoad || this.#lifetime.signal.aborted) return;
     this.#shownLoad = load;
     for (const { requestId, key, files } of entries) {
@@ -222,8 +225,8 @@ export class Outbox {
   #maySend(entry: OutboxEntry): boolean {
     return (
       !this.#lifetime.signal.aborted &&
-      this.context.mayTry.value &&
-      (this.context.tabs.isLeader.value || isInMemory(entry))
+      this.#context.mayTry.value &&
+      (this.#context.tabs.isLeader.value || isInMemory(entry))
     );
   }
 
@@ -238,7 +241,7 @@ export class Outbox {
     try {
       for (;;) {
         // Read the store again, because another tab may have added or discarded entries.
-        const entries = await this.context.store.list(this.context.account);
+        const entries = await this.#context.store.list(this.#context.account);
         const next = entries.find(isNext);
         const isSettled = next ? await this.#send(next).catch(ignoreDatabaseError) : false;
         if (isSettled === false) break;
@@ -270,7 +273,7 @@ export class Outbox {
       if (attempt === 'committed') return true;
       if (this.#lifetime.signal.aborted) return false;
       const next = progress.onError(attempt, this.#isAcceptedSoon(current, attempt));
-      if (attempt.info?.reason === 'NO_LEADER') this.context.onNoLeader();
+      if (attempt.info?.reason === 'NO_LEADER') this.#context.onNoLeader();
       if (isSessionEnd(attempt)) break;
       if (next === 'stop') {
         if (attempt.info?.reason === 'FILE_NOT_FOUND' && isFinal(attempt)) await this.#uploadAgain(current);
@@ -298,9 +301,9 @@ export class Outbox {
     progress: WriteProgress,
   ): Promise<OutboxEntry | undefined> {
     for (;;) {
-      const newId = this.context.caller.requestIds.make();
+      const newId = this.#context.caller.requestIds.make();
       const ownStep = progress.isUnknown ? 'ask' : 'try';
-      const { before, after } = await this.context.store.update(entry.sequence, (stored) => {
+      const { before, after } = await this.#context.store.update(entry.sequence, (stored) => {
         if (awaitsFiles(stored)) return stored;
         const begun = applyStep(isStartedElsewhere(stored, ownIds) ? 'join' : ownStep, stored);
         return begun && begun.state !== 'failed' && begun.requestId === undefined
@@ -328,15 +331,15 @@ export class Outbox {
   }
 
   #timeUntilAccepted_ms(entry: OutboxEntry): number {
-    return this.context.caller.requestIds.timeUntilAccepted_ms(entry.requestId ?? '');
+    return this.#context.caller.requestIds.timeUntilAccepted_ms(entry.requestId ?? '');
   }
 
   // Replaces a request id that was created with a wrong clock. Returns false if the entry must keep its id.
   // If another tab has already replaced the id, that tab's id is used.
   async #changeId(entry: OutboxEntry, ownIds: Set<string>, error: AttemptError): Promise<boolean> {
-    const requestId = this.context.caller.requestIds.make();
+    const requestId = this.#context.caller.requestIds.make();
     ownIds.add(requestId);
-    const { after } = await this.context.store.update(entry.sequence, (stored) => {
+    const { after } = await this.#context.store.update(entry.sequence, (stored) => {
       if (stored.requestId !== entry.requestId) return stored;
       // Keep the old id if the server will accept it soon. This is checked again with the current time, because this
       // tab may have been frozen since the response arrived.
@@ -352,7 +355,7 @@ export class Outbox {
   // Moves the stored entry to its next state according to `step`. Does nothing if another tab has replaced the request
   // id, because that tab has newer information.
   async #saveStep(entry: OutboxEntry, step: 'lose' | 'give_back'): Promise<void> {
-    await this.context.store.update(entry.sequence, (stored) =>
+    await this.#context.store.update(entry.sequence, (stored) =>
       stored.requestId === entry.requestId ? applyStep(step, stored) : stored,
     );
     await this.#changed();
@@ -363,7 +366,7 @@ export class Outbox {
     attemptCount: number,
     tried: Set<string>,
   ): Promise<AttemptError | 'committed'> {
-    const { caller } = this.context;
+    const { caller } = this.#context;
     if (tried.size >= caller.nodes.count) tried.clear();
     const node = caller.nodes.pick(tried);
     const timeout_ms = Math.min(kFirstAttemptTimeout_ms * 2 ** attemptCount, kMaxAttemptTimeout_ms);
@@ -390,9 +393,9 @@ export class Outbox {
     }
     const sent = attempt.value.message;
     const message = sent && request.threadId ? withThread(sent, request.threadId, isThreadOnly(entry)) : sent;
-    if (message) this.context.onCommitted(message);
+    if (message) this.#context.onCommitted(message);
     this.#markCommitted(entry);
-    await this.context.store.update(entry.sequence, () => undefined);
+    await this.#context.store.update(entry.sequence, () => undefined);
     await this.#changed(message);
     return 'committed';
   }
@@ -401,7 +404,7 @@ export class Outbox {
   // when the send was refused because a file had expired or was deleted. That refusal is final for the old request id,
   // so the new id cannot duplicate the message.
   async #uploadAgain(entry: OutboxEntry): Promise<void> {
-    await this.context.store.update(entry.sequence, (stored) => {
+    await this.#context.store.update(entry.sequence, (stored) => {
       const { requestId, files = [], ...rest } = stored;
       return requestId === entry.requestId
         ? { ...rest, state: 'queued', files: files.map((file) => ({ ...file, isWritten: false })) }
@@ -417,7 +420,7 @@ export class Outbox {
     // request id, so it would fail in the same way if the refusal is final or the cluster has forgotten that
     // id.
     const canRetry = !isUnknown && isRefused(error) && !isFinal(error);
-    await this.context.store.update(entry.sequence, (stored) => {
+    await this.#context.store.update(entry.sequence, (stored) => {
       const failed = stored.requestId === entry.requestId ? applyStep('fail', stored) : undefined;
       return failed ? { ...failed, failure, canRetry } : stored;
     });
@@ -425,7 +428,7 @@ export class Outbox {
   }
 
   async #backOff(attemptCount: number, error: AttemptError, entry: OutboxEntry): Promise<void> {
-    const rounds = Math.floor((attemptCount + 1) / this.context.caller.nodes.count);
+    const rounds = Math.floor((attemptCount + 1) / this.#context.caller.nodes.count);
     const maxPause_ms =
       error.info || rounds > 0 ? Math.min(kFirstPause_ms * 2 ** Math.min(attemptCount, 8), kMaxPause_ms) : 0;
     const timeUntilAccepted_ms = this.#isAcceptedSoon(entry, error) ? this.#timeUntilAccepted_ms(entry) : 0;

@@ -22,20 +22,23 @@ const isTemporary = (error: unknown): boolean =>
   error instanceof CallError &&
   (error.kind !== 'refused' || kRestartReasons.includes(error.reason) || isSessionEnd(error.attempt));
 
+interface UploadContext {
+  readonly store: Store;
+  readonly caller: FailoverCaller;
+  readonly tabs: TabGroup;
+}
+
 export class UploadScheduler {
   // Upload progress by entry key. It is updated in every tab.
   readonly sentBytes = signal<ReadonlyMap<string, number>>(new Map());
   readonly #running = new Map<string, AbortController>();
   readonly #uploader: ChunkUploader;
+  readonly #context: UploadContext;
+  readonly #onChanged: () => Promise<void>;
 
-  constructor(
-    private readonly context: {
-      readonly store: Store;
-      readonly caller: FailoverCaller;
-      readonly tabs: TabGroup;
-    },
-    private readonly onChanged: () => Promise<void>,
-  ) {
+  constructor(context: UploadContext, onChanged: () => Promise<void>) {
+    this.#context = context;
+    this.#onChanged = onChanged;
     this.#uploader = new ChunkUploader(context.caller);
     context.tabs.listen((message) => {
       if (message.kind === 'upload') this.#setProgress(message.key, message.sentBytes);
@@ -62,11 +65,11 @@ export class UploadScheduler {
       else await this.#fail(entry, error).catch(ignoreDatabaseError);
     }
     this.#running.delete(entry.key);
-    await this.onChanged(); // Restarts the upload if it is unfinished.
+    await this.#onChanged(); // Restarts the upload if it is unfinished.
   }
 
   async #uploadAll({ key, sequence, files = [] }: OutboxEntry, signal: AbortSignal): Promise<void> {
-    const { store, caller, tabs } = this.context;
+    const { store, caller, tabs } = this.#context;
     const attachments = await store.attachments(key);
     if (attachments.length !== files.length) throw new Error('the attachments are lost');
     let reported_ms = 0;
@@ -104,7 +107,7 @@ export class UploadScheduler {
       error instanceof CallError
         ? errorMessage(error)
         : 'This file can no longer be read. Please attach it again.';
-    await this.context.store.update(sequence, (stored) =>
+    await this.#context.store.update(sequence, (stored) =>
       awaitsFiles(stored) ? { ...stored, state: 'failed', failure, canRetry: true } : stored,
     );
   }

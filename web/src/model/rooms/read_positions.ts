@@ -16,12 +16,19 @@ export class ReadPositions {
   readonly #unconfirmed = new Set<bigint>();
   readonly #scheduled = new Set<bigint>();
   readonly #inFlight = new Map<bigint, { readonly upTo: bigint; readonly done: Promise<unknown> }>();
+  readonly #write: (id: bigint, upTo: bigint) => Promise<unknown>;
+  readonly #mayWrite: ReadonlySignal<boolean>;
+  readonly #lifetime: AbortSignal;
 
   constructor(
-    private readonly write: (id: bigint, upTo: bigint) => Promise<unknown>,
-    private readonly mayWrite: ReadonlySignal<boolean>,
-    private readonly lifetime: AbortSignal,
-  ) {}
+    write: (id: bigint, upTo: bigint) => Promise<unknown>,
+    mayWrite: ReadonlySignal<boolean>,
+    lifetime: AbortSignal,
+  ) {
+    this.#write = write;
+    this.#mayWrite = mayWrite;
+    this.#lifetime = lifetime;
+  }
 
   get isPending(): boolean {
     return this.#unconfirmed.size > 0;
@@ -36,7 +43,7 @@ export class ReadPositions {
 
   // Sends the waiting positions now. Resolves when all writes in flight have ended.
   async flush({ evenIfReadOnly = false } = {}): Promise<void> {
-    if (evenIfReadOnly || this.mayWrite.peek())
+    if (evenIfReadOnly || this.#mayWrite.peek())
       await Promise.all([...this.#unconfirmed].map((id) => this.#send(id)));
     await Promise.all([...this.#inFlight.values()].map(({ done }) => done));
   }
@@ -64,10 +71,10 @@ export class ReadPositions {
 
   async #sendUntilConfirmed(id: bigint): Promise<void> {
     this.#scheduled.add(id);
-    await pause(kBatchDelay_ms, this.lifetime);
-    while (this.#unconfirmed.has(id) && !this.lifetime.aborted) {
-      if (this.mayWrite.peek()) await this.#send(id);
-      await pause(kWriteInterval_ms, this.lifetime);
+    await pause(kBatchDelay_ms, this.#lifetime);
+    while (this.#unconfirmed.has(id) && !this.#lifetime.aborted) {
+      if (this.#mayWrite.peek()) await this.#send(id);
+      await pause(kWriteInterval_ms, this.#lifetime);
     }
     this.#scheduled.delete(id);
   }
@@ -75,8 +82,8 @@ export class ReadPositions {
   async #send(id: bigint): Promise<void> {
     const upTo = this.#upTo(id);
     const earlier = this.#inFlight.get(id);
-    if (earlier?.upTo === upTo || this.lifetime.aborted) return;
-    const writing = toEmptyOutcome(this.write(id, upTo)).then((outcome) => {
+    if (earlier?.upTo === upTo || this.#lifetime.aborted) return;
+    const writing = toEmptyOutcome(this.#write(id, upTo)).then((outcome) => {
       if ((outcome.ok || kFinalReasons.includes(outcome.reason)) && upTo === this.#upTo(id))
         this.#unconfirmed.delete(id);
     });

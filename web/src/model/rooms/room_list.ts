@@ -71,8 +71,10 @@ export class RoomList {
   readonly #guard: RollbackGuard;
   #loads = 0;
   #shownLoad = 0;
+  readonly #context: RoomListContext;
 
-  constructor(private readonly context: RoomListContext) {
+  constructor(context: RoomListContext) {
+    this.#context = context;
     this.#guard = new RollbackGuard(context.feed);
     const rooms = () => [...this.#memberships.peek().values()].map(({ room, seat }) => ({ ...room, seat }));
     this.#cached = new CachedList(
@@ -96,7 +98,7 @@ export class RoomList {
   }
 
   async load(): Promise<LoadResult> {
-    const { reader, feed, account } = this.context;
+    const { reader, feed, account } = this.#context;
     const load = ++this.#loads;
     // If the cluster refuses the call because its upgrade is unfinished, continue without pages. No room can
     // exist yet, and an event will announce the first one.
@@ -135,7 +137,7 @@ export class RoomList {
     if (event.event.case === 'roomChanged' && event.event.value.roomDeleted)
       this.deletedIds.add(roomIdOf(event));
     const memberships = new Map(this.#memberships.peek());
-    const needsReload = applyRoomEvent(memberships, event, this.context.account);
+    const needsReload = applyRoomEvent(memberships, event, this.#context.account);
     this.#memberships.value = memberships;
     this.#cached.changed();
     if (event.event.case === 'roomChanged') this.changes.value += 1;
@@ -143,7 +145,7 @@ export class RoomList {
   }
 
   #withLocalReadPosition(current: RoomMembership): api.Seat {
-    const readUpTo = this.context.localReadPositions().get(current.room.id) ?? 0n;
+    const readUpTo = this.#context.localReadPositions().get(current.room.id) ?? 0n;
     return (
       readUpTo > current.seat.readUpTo
         ? withReadPosition(current, { readUpTo, muted: current.seat.muted })
@@ -155,7 +157,7 @@ export class RoomList {
     const { room } = current;
     const seat = this.#withLocalReadPosition(current);
     const last = seat.lastMessage;
-    const waiting = this.context.entries().filter((entry) => entry.roomId === room.id.toString());
+    const waiting = this.#context.entries().filter((entry) => entry.roomId === room.id.toString());
     const newest = waiting.findLast((entry) => !isThreadOnly(entry));
     const lastAt = dateOf(last?.sentAt);
     return {
@@ -167,7 +169,7 @@ export class RoomList {
       lastLine: lastLine(textOf(newest) ?? last?.text ?? room.topic),
       ...(lastAt && { lastAt }),
       ...(last && { lastSender: last.sender }),
-      lastMine: newest !== undefined || last?.senderId === this.context.account,
+      lastMine: newest !== undefined || last?.senderId === this.#context.account,
       unread: seat.muted ? 0 : seat.unreadCount,
       queued: countWaiting(waiting),
     };

@@ -16,18 +16,22 @@ const kCacheDelay_ms = 300;
 export class CachedList<D extends DescMessage> {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
+  readonly #store: Store;
+  readonly #name: string;
+  readonly #schema: D;
+  readonly #content: () => MessageInitShape<D>;
 
-  constructor(
-    private readonly store: Store,
-    private readonly name: string,
-    private readonly schema: D,
-    private readonly content: () => MessageInitShape<D>,
-  ) {}
+  constructor(store: Store, name: string, schema: D, content: () => MessageInitShape<D>) {
+    this.#store = store;
+    this.#name = name;
+    this.#schema = schema;
+    this.#content = content;
+  }
 
   loadCached(): Promise<MessageShape<D> | undefined> {
-    return this.store
-      .getCached(this.name)
-      .then((bytes) => bytes && fromBinary(this.schema, bytes))
+    return this.#store
+      .getCached(this.#name)
+      .then((bytes) => bytes && fromBinary(this.#schema, bytes))
       .catch(() => undefined);
   }
 
@@ -45,8 +49,8 @@ export class CachedList<D extends DescMessage> {
   #write(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.store
-      .putCached(this.name, toBinary(this.schema, create(this.schema, this.content())))
+    this.#store
+      .putCached(this.#name, toBinary(this.#schema, create(this.#schema, this.#content())))
       .catch(() => undefined);
   }
 }

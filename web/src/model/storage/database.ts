@@ -18,11 +18,13 @@ const kOpenTimeout_ms = 5_000;
 
 export class Database {
   #connection: Promise<IDBDatabase> | undefined;
+  readonly #open: () => IDBOpenDBRequest;
+  readonly #createSchema: (database: IDBDatabase) => void;
 
-  constructor(
-    private readonly open: () => IDBOpenDBRequest,
-    private readonly createSchema: (database: IDBDatabase) => void,
-  ) {}
+  constructor(open: () => IDBOpenDBRequest, createSchema: (database: IDBDatabase) => void) {
+    this.#open = open;
+    this.#createSchema = createSchema;
+  }
 
   // Runs `body` in one transaction. `body` returns a function, which is called after the commit to produce the result.
   // A failed transaction is retried once on a new connection. It may have been committed although it seemed to fail, so
@@ -71,9 +73,9 @@ export class Database {
   // completes the request to open it.
   #connect(): Promise<IDBDatabase> {
     const opened = new Promise<IDBDatabase>((resolve, reject) => {
-      const opening = this.open();
+      const opening = this.#open();
       opening.onupgradeneeded = () => {
-        this.createSchema(opening.result);
+        this.#createSchema(opening.result);
       };
       opening.onsuccess = () => {
         resolve(opening.result);

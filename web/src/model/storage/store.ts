@@ -114,11 +114,15 @@ function createSchema(database: IDBDatabase): void {
 }
 
 class DatabaseStore {
-  constructor(private readonly database: Database) {}
+  readonly #database: Database;
+
+  constructor(database: Database) {
+    this.#database = database;
+  }
 
   add(entry: NewEntry, attachments: readonly Attachment[] = []): Promise<OutboxEntry> {
     const account = accountKeyOf(entry);
-    return this.database.transact(['outbox', 'kept'], 'readwrite', (transaction) => {
+    return this.#database.transact(['outbox', 'kept'], 'readwrite', (transaction) => {
       const store = transaction.objectStore('outbox');
       if (entry.files) transaction.objectStore('kept').put(attachments, attachmentsKey(entry.key));
       const adding = store.add({ ...entry, account });
@@ -154,7 +158,7 @@ class DatabaseStore {
 
   // Reads and writes in one transaction, so that two tabs cannot overwrite each other's changes.
   update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change> {
-    return this.database.transact(['outbox', 'kept'], 'readwrite', (transaction) => {
+    return this.#database.transact(['outbox', 'kept'], 'readwrite', (transaction) => {
       const store = transaction.objectStore('outbox');
       const reading = store.get(sequence) as IDBRequest<OutboxEntry | undefined>;
       let result: OutboxEntry | undefined;
@@ -184,7 +188,7 @@ class DatabaseStore {
   }
 
   #run<T>(name: string, mode: IDBTransactionMode, act: (store: IDBObjectStore) => IDBRequest): Promise<T> {
-    return this.database.transact([name], mode, (transaction) => {
+    return this.#database.transact([name], mode, (transaction) => {
       const request = act(transaction.objectStore(name));
       return () => request.result as T;
     });
@@ -196,103 +200,106 @@ class DatabaseStore {
 // tab could then send it a second time.
 class FallbackStore implements Store {
   readonly isShared = true;
-  readonly isFailing = computed(() => this.listFailed.value || this.entryFailed.value);
-  private readonly listFailed = signal(false);
-  private readonly entryFailed = signal(false);
-  private readonly memory = new MemoryStore();
+  readonly isFailing = computed(() => this.#listFailed.value || this.#entryFailed.value);
+  readonly #listFailed = signal(false);
+  readonly #entryFailed = signal(false);
+  readonly #memory = new MemoryStore();
   // The last list read for each account. It is shown while the database cannot be read.
-  private readonly lastListed = new Map<string, OutboxEntry[]>();
+  readonly #lastListed = new Map<string, OutboxEntry[]>();
+  readonly #saved: DatabaseStore;
 
-  constructor(private readonly saved: DatabaseStore) {}
+  constructor(saved: DatabaseStore) {
+    this.#saved = saved;
+  }
 
   async add(entry: NewEntry, attachments?: readonly Attachment[]): Promise<OutboxEntry> {
     // Entries in the database are sent before those in memory. So that the new entry cannot overtake an
     // earlier one, it goes to memory if an entry of the same kind (with files, or without) is waiting there.
-    const mustFollow = (await this.memory.list(entry.account)).some(
+    const mustFollow = (await this.#memory.list(entry.account)).some(
       ({ state, files }) => state !== 'failed' && !files === !entry.files,
     );
-    const added = mustFollow ? undefined : await this.saved.add(entry, attachments).catch(() => undefined);
-    return added ?? this.memory.add(entry, attachments);
+    const added = mustFollow ? undefined : await this.#saved.add(entry, attachments).catch(() => undefined);
+    return added ?? this.#memory.add(entry, attachments);
   }
 
   async attachments(key: string): Promise<readonly Attachment[]> {
-    const inMemory = await this.memory.attachments(key);
-    return inMemory.length > 0 ? inMemory : this.saved.attachments(key);
+    const inMemory = await this.#memory.attachments(key);
+    return inMemory.length > 0 ? inMemory : this.#saved.attachments(key);
   }
 
   async list(account: string): Promise<OutboxEntry[]> {
-    const listed = await this.saved.list(account).catch(() => undefined);
-    this.listFailed.value = !listed;
-    if (listed) this.lastListed.set(account, listed);
-    if (listed?.length === 0) this.entryFailed.value = false;
-    return [...(this.lastListed.get(account) ?? []), ...(await this.memory.list(account))];
+    const listed = await this.#saved.list(account).catch(() => undefined);
+    this.#listFailed.value = !listed;
+    if (listed) this.#lastListed.set(account, listed);
+    if (listed?.length === 0) this.#entryFailed.value = false;
+    return [...(this.#lastListed.get(account) ?? []), ...(await this.#memory.list(account))];
   }
 
   async update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change> {
-    if (isInMemory({ sequence })) return this.memory.update(sequence, change);
+    if (isInMemory({ sequence })) return this.#memory.update(sequence, change);
     try {
-      const result = await this.saved.update(sequence, change);
-      this.entryFailed.value = false;
+      const result = await this.#saved.update(sequence, change);
+      this.#entryFailed.value = false;
       return result;
     } catch (error) {
-      this.entryFailed.value = true;
+      this.#entryFailed.value = true;
       throw error;
     }
   }
 
   putCached(name: string, bytes: Uint8Array): Promise<void> {
-    return this.saved.putCached(name, bytes);
+    return this.#saved.putCached(name, bytes);
   }
 
   getCached(name: string): Promise<Uint8Array | undefined> {
-    return this.saved.getCached(name);
+    return this.#saved.getCached(name);
   }
 
   clearCache(account: string, onlyMessages?: boolean): Promise<void> {
-    return this.saved.clearCache(account, onlyMessages);
+    return this.#saved.clearCache(account, onlyMessages);
   }
 }
 
 class MemoryStore implements Store {
   readonly isShared = false;
   readonly isFailing = signal(false);
-  private entries: OutboxEntry[] = [];
-  private readonly bytes = new Map<string, Uint8Array>();
-  private readonly attached = new Map<string, readonly Attachment[]>();
-  private sequence = 0;
+  #entries: OutboxEntry[] = [];
+  readonly #bytes = new Map<string, Uint8Array>();
+  readonly #attached = new Map<string, readonly Attachment[]>();
+  #sequence = 0;
 
   attachments(key: string): Promise<readonly Attachment[]> {
-    return Promise.resolve(this.attached.get(key) ?? []);
+    return Promise.resolve(this.#attached.get(key) ?? []);
   }
   add(entry: NewEntry, attachments: readonly Attachment[] = []): Promise<OutboxEntry> {
-    this.attached.set(entry.key, attachments);
-    const added = { ...entry, sequence: --this.sequence };
-    this.entries.push(added);
+    this.#attached.set(entry.key, attachments);
+    const added = { ...entry, sequence: --this.#sequence };
+    this.#entries.push(added);
     return Promise.resolve(added);
   }
   list(account: string): Promise<OutboxEntry[]> {
-    return Promise.resolve(this.entries.filter((entry) => entry.account === account));
+    return Promise.resolve(this.#entries.filter((entry) => entry.account === account));
   }
   update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change> {
-    const at = this.entries.findIndex((entry) => entry.sequence === sequence);
-    const entry = this.entries[at];
+    const at = this.#entries.findIndex((entry) => entry.sequence === sequence);
+    const entry = this.#entries[at];
     if (!entry) return Promise.resolve({ before: undefined, after: undefined });
     const changed = change(entry);
-    if (changed) this.entries[at] = changed;
-    else this.entries.splice(at, 1);
-    if (!changed) this.attached.delete(entry.key);
+    if (changed) this.#entries[at] = changed;
+    else this.#entries.splice(at, 1);
+    if (!changed) this.#attached.delete(entry.key);
     return Promise.resolve({ before: entry, after: changed });
   }
   putCached(name: string, bytes: Uint8Array): Promise<void> {
-    this.bytes.set(name, bytes);
+    this.#bytes.set(name, bytes);
     return Promise.resolve();
   }
   getCached(name: string): Promise<Uint8Array | undefined> {
-    return Promise.resolve(this.bytes.get(name));
+    return Promise.resolve(this.#bytes.get(name));
   }
   clearCache(account: string, onlyMessages?: boolean): Promise<void> {
     const [first, last] = cacheRange(account, onlyMessages);
-    for (const name of [...this.bytes.keys()]) if (name >= first && name <= last) this.bytes.delete(name);
+    for (const name of [...this.#bytes.keys()]) if (name >= first && name <= last) this.#bytes.delete(name);
     return Promise.resolve();
   }
 }
