@@ -10,7 +10,7 @@ parley_library(parley_chat
     apply/activity_items.cc apply/activity_tasks.cc apply/addressees.cc apply/apply_access_control.cc
     apply/apply_accounts_and_sessions.cc apply/apply_activity.cc apply/apply_automatic_joins.cc
     apply/apply_bots.cc apply/apply_cluster_records.cc apply/apply_hooks.cc apply/apply_push.cc
-    apply/apply_rate_limits.cc
+    apply/apply_send_rate_limits.cc
     apply/apply_edits_reactions_pins.cc apply/apply_file_deletion.cc apply/apply_groups.cc apply/apply_messages.cc
     apply/apply_preferences.cc apply/apply_rooms.cc apply/apply_sweep.cc apply/apply_threads.cc
     apply/apply_uploads.cc apply/command_executor.cc apply/emit_events.cc apply/file_name_list.cc

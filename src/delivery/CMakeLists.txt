@@ -1,3 +1,3 @@
 parley_library(parley_delivery
-  SOURCES attempt_scheduler.cc dispatcher.cc positions.cc receiver_queue.cc
+  SOURCES attempt_scheduler.cc dispatcher.cc positions.cc retry_queue.cc
   DEPENDS parley_base parley_chat)

@@ -38,9 +38,7 @@ class NoticesByReceiver {
   Index<chat::HookId> by_hook_;
 };
 
-ReceiverGroup group_of(const ReceiverQueue& queue) {
-  return {queue.responsiveness(), queue.receiver().origin};
-}
+ReceiverGroup group_of(const RetryQueue& queue) { return {queue.responsiveness(), queue.receiver().origin}; }
 
 Limits within_record_size(Limits limits) {
   limits.max_lagging = std::min(limits.max_lagging, Positions::kMaxLagging);
@@ -95,7 +93,7 @@ chat::ScanRequest Dispatcher::live_scan() const {
   return {.after = head_, .known_receivers_version = receivers_version_};
 }
 
-bool Dispatcher::needs_catch_up(const ReceiverQueue& queue) const {
+bool Dispatcher::needs_catch_up(const RetryQueue& queue) const {
   return !queue.is_paused() && queue.scanned() < head_;
 }
 
@@ -148,7 +146,7 @@ void Dispatcher::on_scan(const chat::ScanResult& result,
   }
   const NoticesByReceiver by_receiver(result.notices);
   for (auto& [id, slot] : receivers_) {
-    ReceiverQueue& queue = slot.queue;
+    RetryQueue& queue = slot.queue;
     if (!queue.is_paused() && result.after <= queue.scanned() && queue.scanned() < result.through) {
       const chat::Receiver& receiver = queue.receiver();
       const auto notices = by_receiver.of(receiver);
@@ -204,8 +202,8 @@ void Dispatcher::update_receivers(const std::vector<chat::Receiver>& receivers) 
 
 void Dispatcher::add_receiver(const chat::Receiver& receiver, base::Position delivered_through) {
   const base::Position created_at(receiver.id.value());
-  receivers_.emplace(
-      receiver.id, Slot{.queue = ReceiverQueue(receiver, std::max(created_at, delivered_through), *limits_)});
+  receivers_.emplace(receiver.id,
+                     Slot{.queue = RetryQueue(receiver, std::max(created_at, delivered_through), *limits_)});
 }
 
 void Dispatcher::unschedule(Slot& slot) {
@@ -222,7 +220,7 @@ void Dispatcher::unschedule(Slot& slot) {
 
 void Dispatcher::schedule(Slot& slot) {
   unschedule(slot);
-  const ReceiverQueue& queue = slot.queue;
+  const RetryQueue& queue = slot.queue;
   const chat::ReceiverId id = queue.receiver().id;
   if (const auto at_ms = queue.next_attempt_ms()) {
     if (*at_ms <= now_.steady_ms) {
@@ -267,7 +265,7 @@ std::vector<Attempt> Dispatcher::take_due(Now now, std::size_t max_attempts) {
   std::vector<Attempt> attempts;
   for (auto next = ready_.next(); next && attempts.size() < max_attempts; next = ready_.next()) {
     Slot& slot = receivers_.at(*next);
-    ReceiverQueue& queue = slot.queue;
+    RetryQueue& queue = slot.queue;
     ReceiverGroup group = group_of(queue);
     ready_.on_attempt_started(group);
     in_flight_.emplace(++last_attempt_id_, RunningAttempt{*next, std::move(group)});
@@ -363,7 +361,7 @@ std::optional<std::int64_t> Dispatcher::next_due_steady_ms() const {
 Stats Dispatcher::stats(Now now) const {
   Stats figures = counters_;
   for (const auto& [id, slot] : receivers_) {
-    const ReceiverQueue& queue = slot.queue;
+    const RetryQueue& queue = slot.queue;
     const bool is_hook = queue.receiver().kind == chat::ReceiverKind::hook;
     KindStats& kind = is_hook ? figures.hooks : figures.push;
     ++kind.receivers;

@@ -21,7 +21,7 @@
 #include "chat/model/delivery_types.h"
 #include "delivery/attempt_scheduler.h"
 #include "delivery/positions.h"
-#include "delivery/receiver_queue.h"
+#include "delivery/retry_queue.h"
 #include "delivery/types.h"
 
 namespace parley::delivery {
@@ -67,7 +67,7 @@ class Dispatcher {
   // A receiver's queue, and copies of the receiver's current entries in `waiting_`, `ready_` and `expiring_`.
   // schedule() needs the copies to remove those entries.
   struct Slot {
-    ReceiverQueue queue;
+    RetryQueue queue;
     std::optional<TimeKey> waiting;
     std::optional<AttemptScheduler::Candidate> ready;
     std::optional<TimeKey> expiring;
@@ -89,7 +89,7 @@ class Dispatcher {
   // queue's notices, its backoff or its attempt in flight have changed.
   void schedule(Slot& slot);
   void unschedule(Slot& slot);
-  [[nodiscard]] bool needs_catch_up(const ReceiverQueue& queue) const;
+  [[nodiscard]] bool needs_catch_up(const RetryQueue& queue) const;
   void drop_expired();
   void count_expired(chat::ReceiverKind kind, std::uint64_t messages);
   [[nodiscard]] std::size_t count_set_aside() const;
@@ -119,7 +119,7 @@ class Dispatcher {
   std::set<TimeKey> waiting_;
   // The receivers whose attempt is due.
   AttemptScheduler ready_;
-  // The receivers with notices that are not in flight, ordered by ReceiverQueue::next_to_expire_unix_ms().
+  // The receivers with notices that are not in flight, ordered by RetryQueue::next_to_expire_unix_ms().
   std::set<TimeKey> expiring_;
   std::map<std::uint64_t, RunningAttempt> in_flight_;  // By attempt id.
   std::uint64_t last_attempt_id_ = 0;

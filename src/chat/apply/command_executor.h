@@ -352,7 +352,7 @@ class CommandExecutor {
   std::size_t erase_subscription_of(const SessionHash& session);
   void erase_subscription(SubscriptionId id);
 
-  // Rate limits (chat/apply/apply_rate_limits.cc).
+  // Rate limits for sending (chat/apply/apply_send_rate_limits.cc).
   [[nodiscard]] CommandResult apply(const SetRateLimits& command);
   // Executes the command unless it would exceed the account's limit. Only a successful SendMessage or
   // ChangeMessage counts, and a retraction is exempt.

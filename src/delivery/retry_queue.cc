@@ -1,4 +1,4 @@
-#include "delivery/receiver_queue.h"
+#include "delivery/retry_queue.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -39,7 +39,7 @@ base::Position just_before(base::Position position) { return base::Position(posi
 
 }  // namespace
 
-void ReceiverQueue::set_receiver(const chat::Receiver& changed) {
+void RetryQueue::set_receiver(const chat::Receiver& changed) {
   receiver_ = changed;
   was_last_attempt_quick_ = false;
   failures_ = 0;
@@ -52,7 +52,7 @@ void ReceiverQueue::set_receiver(const chat::Receiver& changed) {
   }
 }
 
-void ReceiverQueue::restore(const Positions::SetAside& call) {
+void RetryQueue::restore(const Positions::SetAside& call) {
   const base::Position position(call.message.value());
   entries_.push_back({.notice = {.first = position,
                                  .last = position,
@@ -63,8 +63,8 @@ void ReceiverQueue::restore(const Positions::SetAside& call) {
                       .is_set_aside = true});
 }
 
-std::uint64_t ReceiverQueue::take_scan(std::span<const chat::Notice* const> notices, base::Position through,
-                                       bool is_online, Now now) {
+std::uint64_t RetryQueue::take_scan(std::span<const chat::Notice* const> notices, base::Position through,
+                                    bool is_online, Now now) {
   std::uint64_t expired = 0;
   std::size_t taken = 0;
   for (; taken < notices.size(); ++taken) {
@@ -95,7 +95,7 @@ std::uint64_t ReceiverQueue::take_scan(std::span<const chat::Notice* const> noti
   return expired;
 }
 
-base::Position ReceiverQueue::taken_through(const chat::Notice& notice) const {
+base::Position RetryQueue::taken_through(const chat::Notice& notice) const {
   base::Position position = scanned_;
   for (const chat::Notice& taken : taken_ahead_) {
     if (chat::have_same_subject(taken, notice)) {
@@ -108,7 +108,7 @@ base::Position ReceiverQueue::taken_through(const chat::Notice& notice) const {
 // Appends the notice, and then merges queue entries that have the same subject as the notice. Two entries can
 // merge only if their read waits end at the same time, or if both waits are over. So this call may also merge
 // two older entries whose waits have ended since they were added.
-bool ReceiverQueue::add_push(const chat::Notice& notice, bool is_online, Now now) {
+bool RetryQueue::add_push(const chat::Notice& notice, bool is_online, Now now) {
   // The notice is appended before merging, so a full queue briefly holds one extra entry. Reserve exactly
   // that much, because push_back() would double the vector's memory.
   if (entries_.size() == capacity()) {
@@ -145,7 +145,7 @@ bool ReceiverQueue::add_push(const chat::Notice& notice, bool is_online, Now now
   return true;
 }
 
-bool ReceiverQueue::add_call(const chat::Notice& notice, Now now) {
+bool RetryQueue::add_call(const chat::Notice& notice, Now now) {
   // After a failover, a scan can find a call again that the previous leader had set aside.
   if (std::ranges::any_of(entries_, [&](const Entry& entry) { return entry.notice.last == notice.last; })) {
     return true;
@@ -157,12 +157,12 @@ bool ReceiverQueue::add_call(const chat::Notice& notice, Now now) {
   return true;
 }
 
-std::int64_t ReceiverQueue::ready_at_ms(const Entry& entry) const {
+std::int64_t RetryQueue::ready_at_ms(const Entry& entry) const {
   const auto burst = burst_until_ms_.find(entry.notice.conversation);
   return burst == burst_until_ms_.end() ? entry.not_before_ms : std::max(entry.not_before_ms, burst->second);
 }
 
-std::optional<std::int64_t> ReceiverQueue::next_attempt_ms() const {
+std::optional<std::int64_t> RetryQueue::next_attempt_ms() const {
   if (attempt_version_ || entries_.empty()) {
     return std::nullopt;
   }
@@ -173,7 +173,7 @@ std::optional<std::int64_t> ReceiverQueue::next_attempt_ms() const {
   return std::max(earliest_ms, backoff_until_ms_);
 }
 
-std::vector<chat::Notice> ReceiverQueue::begin_attempt(std::int64_t now_ms) {
+std::vector<chat::Notice> RetryQueue::begin_attempt(std::int64_t now_ms) {
   const auto oldest =
       std::ranges::find_if(entries_, [&](const Entry& entry) { return ready_at_ms(entry) <= now_ms; });
   base::ensure(!attempt_version_ && oldest != entries_.end(), "an attempt must be due before it begins");
@@ -197,7 +197,7 @@ std::vector<chat::Notice> ReceiverQueue::begin_attempt(std::int64_t now_ms) {
 
 // If both an ordinary call and a call that is set aside are due, the two kinds take turns. Otherwise either
 // kind could keep the other from ever being tried.
-ReceiverQueue::Entry& ReceiverQueue::choose_call(std::int64_t now_ms) {
+RetryQueue::Entry& RetryQueue::choose_call(std::int64_t now_ms) {
   Entry* ordinary = nullptr;
   Entry* aside = nullptr;
   for (Entry& entry : entries_) {
@@ -211,7 +211,7 @@ ReceiverQueue::Entry& ReceiverQueue::choose_call(std::int64_t now_ms) {
   return *(aside == nullptr || (ordinary != nullptr && was_last_attempt_set_aside_) ? ordinary : aside);
 }
 
-bool ReceiverQueue::end_attempt(const AttemptEnd& end, std::int64_t now_ms) {
+bool RetryQueue::end_attempt(const AttemptEnd& end, std::int64_t now_ms) {
   const auto sent = std::ranges::find_if(entries_, &Entry::is_in_flight);
   base::ensure(sent != entries_.end(), "an attempt must be in flight before it ends");
   const bool has_receiver_changed = std::exchange(attempt_version_, std::nullopt) != receiver_.version;
@@ -239,7 +239,7 @@ bool ReceiverQueue::end_attempt(const AttemptEnd& end, std::int64_t now_ms) {
   return true;
 }
 
-bool ReceiverQueue::on_failure(Entry& entry, const AttemptEnd& end, std::int64_t now_ms) {
+bool RetryQueue::on_failure(Entry& entry, const AttemptEnd& end, std::int64_t now_ms) {
   backoff_until_ms_ = now_ms + std::clamp<std::int64_t>(end.retry_after_ms, 0, limits_->max_retry_after_ms);
   const bool is_refusal = !is_push() && end.outcome == Outcome::message_refused;
   if (is_refusal || entry.is_set_aside) {
@@ -264,29 +264,29 @@ bool ReceiverQueue::on_failure(Entry& entry, const AttemptEnd& end, std::int64_t
   return sets_aside;
 }
 
-Responsiveness ReceiverQueue::responsiveness() const {
+Responsiveness RetryQueue::responsiveness() const {
   if (failures_ > 0) {
     return was_last_attempt_quick_ ? Responsiveness::failing : Responsiveness::hanging;
   }
   return was_last_attempt_quick_ ? Responsiveness::responsive : Responsiveness::unproven;
 }
 
-void ReceiverQueue::resume_if_half_empty() {
+void RetryQueue::resume_if_half_empty() {
   is_paused_ = is_paused_ && entries_.size() - set_aside_count() > capacity() / 2;
 }
 
 // Without this, thousands of subscriptions would keep the memory of a backlog long after an outage has ended.
-void ReceiverQueue::free_memory_if_empty() {
+void RetryQueue::free_memory_if_empty() {
   if (entries_.empty()) {
     entries_.shrink_to_fit();
   }
 }
 
-bool ReceiverQueue::has_expired(const chat::Notice& notice, Now now) const {
+bool RetryQueue::has_expired(const chat::Notice& notice, Now now) const {
   return notice.last_unix_ms <= now.unix_ms - limits_->lifetime_ms;
 }
 
-std::optional<std::int64_t> ReceiverQueue::next_to_expire_unix_ms() const {
+std::optional<std::int64_t> RetryQueue::next_to_expire_unix_ms() const {
   std::optional<std::int64_t> earliest;
   for (const Entry& entry : entries_) {
     if (!entry.is_in_flight && (!earliest || entry.notice.last_unix_ms < *earliest)) {
@@ -296,7 +296,7 @@ std::optional<std::int64_t> ReceiverQueue::next_to_expire_unix_ms() const {
   return earliest;
 }
 
-std::uint64_t ReceiverQueue::drop_expired(Now now) {
+std::uint64_t RetryQueue::drop_expired(Now now) {
   const auto is_dropped = [&](const Entry& entry) {
     return !entry.is_in_flight && has_expired(entry.notice, now);
   };
@@ -310,7 +310,7 @@ std::uint64_t ReceiverQueue::drop_expired(Now now) {
   return messages;
 }
 
-base::Position ReceiverQueue::delivery_position() const {
+base::Position RetryQueue::delivery_position() const {
   base::Position position = scanned_;
   for (const Entry& entry : entries_) {
     if (!entry.is_set_aside) {
@@ -320,7 +320,7 @@ base::Position ReceiverQueue::delivery_position() const {
   return position;
 }
 
-std::vector<Positions::SetAside> ReceiverQueue::set_aside() const {
+std::vector<Positions::SetAside> RetryQueue::set_aside() const {
   std::vector<Positions::SetAside> calls;
   for (const Entry& entry : entries_) {
     if (entry.is_set_aside) {
@@ -330,11 +330,11 @@ std::vector<Positions::SetAside> ReceiverQueue::set_aside() const {
   return calls;
 }
 
-std::size_t ReceiverQueue::set_aside_count() const {
+std::size_t RetryQueue::set_aside_count() const {
   return static_cast<std::size_t>(std::ranges::count_if(entries_, &Entry::is_set_aside));
 }
 
-std::optional<std::int64_t> ReceiverQueue::oldest_unix_ms() const {
+std::optional<std::int64_t> RetryQueue::oldest_unix_ms() const {
   std::optional<std::int64_t> oldest;
   for (const Entry& entry : entries_) {
     if (!oldest || entry.notice.first_unix_ms < *oldest) {

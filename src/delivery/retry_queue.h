@@ -1,5 +1,6 @@
-// ReceiverQueue holds the notices that are due to one receiver, and decides which of them to try next, and
-// when. Private to src/delivery, and used only on the thread that uses the Dispatcher.
+// RetryQueue holds the notices that are due to one receiver. It decides which of them to try next, and when
+// to retry one that has failed. Private to src/delivery, and used only on the thread that uses the
+// Dispatcher.
 #pragma once
 
 #include <cstddef>
@@ -26,11 +27,11 @@ struct AttemptEnd {
   bool may_set_aside = false;       // Whether the saved record has space for another call that is set aside.
 };
 
-class ReceiverQueue {
+class RetryQueue {
  public:
   // Creates an empty queue that starts after the position `scanned`. Everything up to that position counts as
   // finished for this receiver. `limits` must outlive the queue.
-  ReceiverQueue(chat::Receiver receiver, base::Position scanned, const Limits& limits)
+  RetryQueue(chat::Receiver receiver, base::Position scanned, const Limits& limits)
       : receiver_(std::move(receiver)), scanned_(scanned), limits_(&limits) {}
 
   [[nodiscard]] const chat::Receiver& receiver() const { return receiver_; }
