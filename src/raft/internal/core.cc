@@ -13,6 +13,7 @@
 #include "raft/internal/core_state.h"
 #include "raft/internal/core_state_hash.h"
 #include "raft/internal/election_and_pre_vote.h"
+#include "raft/internal/leadership_transfer.h"
 #include "raft/internal/linearizable_reads.h"
 #include "raft/internal/replication.h"
 

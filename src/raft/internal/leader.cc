@@ -1,5 +1,5 @@
 // The leader's side of replication.h: starting a term, accepting proposals, processing responses, advancing
-// the commit index, changing the membership and transferring leadership.
+// the commit index and changing the membership.
 #include <algorithm>
 #include <utility>
 
@@ -7,22 +7,13 @@
 #include "raft/codec.h"
 #include "raft/index_math.h"
 #include "raft/internal/election_and_pre_vote.h"
+#include "raft/internal/leadership_transfer.h"
 #include "raft/internal/linearizable_reads.h"
 #include "raft/internal/replication.h"
 #include "raft/quorum.h"
 
 namespace parley::raft {
 namespace {
-
-Progress* find_peer(Leader& leader, const Member& member) {
-  const auto peer = std::ranges::find(leader.peers, member, &Progress::member);
-  return peer == leader.peers.end() ? nullptr : &*peer;
-}
-
-const Progress* find_peer(const Leader& leader, const Member& member) {
-  const auto peer = std::ranges::find(leader.peers, member, &Progress::member);
-  return peer == leader.peers.end() ? nullptr : &*peer;
-}
 
 // Updates leader.peers after a configuration change. New members get a Progress that starts probing at
 // `next`, and existing members keep theirs. Removed members are marked as leaving. They still get appends, so
@@ -72,26 +63,12 @@ void replicate_with_commit_notice(CoreState& state) {
   state.may_defer_commit_notice = may_wait;
 }
 
-// If a leadership transfer is in progress and its target has stored the whole log, asks the target to
-// campaign.
-void send_timeout_now_if_ready(CoreState& state, const Leader& leader) {
-  if (!leader.transfer) return;
-  const Progress* target = find_peer(leader, leader.transfer->target);
-  if (target == nullptr || target->match != state.log.last()) return;
-  state.send(target->member, TimeoutNow{.by_order = leader.transfer->by_operator});
-}
-
 // Called when a configuration in which this leader is not a voter has been committed (Raft thesis 4.2.2). The
 // leader sends the commit index to all peers, asks a voter that has the whole log to campaign if there is
 // one, and becomes a follower.
 void step_down_after_removal(CoreState& state, const Leader& leader) {
   replicate_with_commit_notice(state);
-  const Progress* best = nullptr;
-  for (const Progress& peer : leader.peers) {
-    if (!is_voter(state.configuration(), peer.member)) continue;
-    if (best == nullptr || peer.match > best->match) best = &peer;
-  }
-  if (best != nullptr && best->match == state.log.last()) state.send(best->member, TimeoutNow{});
+  hand_over_without_waiting(state, leader);
   become_follower(state, state.term(), std::nullopt);
 }
 
@@ -128,6 +105,16 @@ std::unexpected<ChangeRefusal> refusal(ChangeError error, std::string reason) {
 }
 
 }  // namespace
+
+Progress* find_peer(Leader& leader, const Member& member) {
+  const auto peer = std::ranges::find(leader.peers, member, &Progress::member);
+  return peer == leader.peers.end() ? nullptr : &*peer;
+}
+
+const Progress* find_peer(const Leader& leader, const Member& member) {
+  const auto peer = std::ranges::find(leader.peers, member, &Progress::member);
+  return peer == leader.peers.end() ? nullptr : &*peer;
+}
 
 void become_leader(CoreState& state) {
   const auto* candidate = std::get_if<Candidate>(&state.role);
@@ -208,17 +195,6 @@ std::expected<Index, ChangeRefusal> propose_change(CoreState& state, const Confi
   return append_configuration(state, *leader, std::move(*next));
 }
 
-void start_transfer(CoreState& state, const Member& target, bool by_operator) {
-  Leader* leader = state.as_leader();
-  if (leader == nullptr || target == state.self() || !is_voter(state.configuration(), target)) return;
-  if (leader->transfer && leader->transfer->target == target) {
-    leader->transfer->by_operator = leader->transfer->by_operator || by_operator;
-    return;
-  }
-  leader->transfer = Transfer{.target = target, .started_at = state.now, .by_operator = by_operator};
-  send_timeout_now_if_ready(state, *leader);
-}
-
 void advance_commit(CoreState& state) {
   Leader* leader = state.as_leader();
   if (leader == nullptr) return;
@@ -243,11 +219,8 @@ void tick_leader(CoreState& state) {
     become_follower(state, state.term(), std::nullopt);
     return;
   }
-  const TimingConfig& timing = state.config.timing;
-  if (leader.transfer && state.now - leader.transfer->started_at >= timing.election_timeout_ticks) {
-    leader.transfer.reset();
-  }
-  if (++leader.heartbeat_elapsed < timing.heartbeat_ticks) return;
+  expire_transfer(state, leader);
+  if (++leader.heartbeat_elapsed < state.config.timing.heartbeat_ticks) return;
   leader.heartbeat_elapsed = 0;
   for (Progress& peer : leader.peers) peer.heartbeat_leaves(leader.round + 1);
   start_heartbeat_round(state, leader);

@@ -1,7 +1,7 @@
 // Log replication, commitment and membership changes (Raft thesis 3.5, 3.6, 4 and 10.2). Private to src/raft.
 // The functions are defined in three files:
 //
-//   leader.cc          proposals, responses from followers, the commit index, leadership transfer
+//   leader.cc          proposals, responses from followers, the commit index, membership changes
 //   leader_sending.cc  the appends, heartbeats and snapshot offers that a leader sends
 //   follower.cc        a follower's handling of those messages
 #pragma once
@@ -17,6 +17,10 @@ namespace parley::raft {
 // Turns a candidate that has won its election into the leader, and appends the no-op entry of the new term.
 void become_leader(CoreState& state);
 
+// Returns the leader's Progress for `member`, or null if `member` is not one of its peers.
+[[nodiscard]] Progress* find_peer(Leader& leader, const Member& member);
+[[nodiscard]] const Progress* find_peer(const Leader& leader, const Member& member);
+
 // Returns true if the peer has responded within the election timeout. A new peer counts as just heard from.
 [[nodiscard]] bool is_recently_active(const CoreState& state, const Progress& peer);
 // Returns true if the peer is at most max_append_entries behind the commit index, and needs no snapshot.
@@ -31,7 +35,6 @@ void become_leader(CoreState& state);
 [[nodiscard]] std::expected<Index, ProposeError> propose_no_op(CoreState& state);
 [[nodiscard]] std::expected<Index, ChangeRefusal> propose_change(CoreState& state,
                                                                  const Configuration& target);
-void start_transfer(CoreState& state, const Member& target, bool by_operator);
 
 // On a leader, raises the commit index to the highest index that a quorum has stored, provided that the entry
 // there is of the leader's own term. If that commits a configuration, takes the next step of the membership
