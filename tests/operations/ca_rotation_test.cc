@@ -261,6 +261,51 @@ TEST(CaRotationTest, WaitsForAMemberUntilItsRemovalIsCommitted) {
   cluster.expect_finished();
 }
 
+// `parley cluster remove --rotate-ca` removes a node and then calls start(). Here both happen after the
+// leader has decided to finish an earlier rotation, but before the cluster has stored that decision.
+TEST(CaRotationTest, StartAfterARemovalReplacesTheKeyEvenIfAnEarlierRotationIsJustFinishing) {
+  RotatingCluster cluster;
+  const std::string first_ca = cluster.tasks[1]->start()->fingerprint_hex;
+  bool has_removed = false;
+  cluster.fake.on_write([&](base::NodeId, const Record& record) {
+    if (record.value.starts_with("phase 4") && !std::exchange(has_removed, true)) {
+      cluster.remove(3);
+      EXPECT_TRUE(cluster.tasks[2]->start());
+    }
+    return WriteFault::none;
+  });
+  cluster.run();
+  ASSERT_TRUE(has_removed);
+  cluster.expect_finished();
+  EXPECT_NE(base::to_hex(cluster.record().new_ca), first_ca) << "the removed node has the first key";
+}
+
+// As in the test above, but the cluster stores the leader's decision while start() is running.
+TEST(CaRotationTest, StartBeginsANewRotationIfTheEarlierOneFinishesDuringTheCall) {
+  RotatingCluster cluster;
+  const std::string first_ca = cluster.tasks[1]->start()->fingerprint_hex;
+  cluster.run(RotationPhase::retiring);
+  cluster.fake.on_write([](base::NodeId, const Record& record) {
+    return record.value.starts_with("phase 4") ? WriteFault::refused : WriteFault::none;
+  });
+  cluster.run();
+  RotationRecord finished = cluster.record();
+  finished.phase = RotationPhase::finished;
+  cluster.remove(3);
+
+  bool has_finished = false;
+  cluster.fake.on_write([&](base::NodeId, const Record&) {
+    if (!std::exchange(has_finished, true)) {
+      EXPECT_TRUE(write_rotation(cluster.fake.node(1), finished));
+    }
+    return WriteFault::none;
+  });
+  const auto started = cluster.tasks[2]->start();
+  ASSERT_TRUE(started);
+  EXPECT_EQ(started->phase, RotationPhase::distributing);
+  EXPECT_NE(started->fingerprint_hex, first_ca);
+}
+
 TEST(CaRotationTest, PausesJoinsAfterAnOfferByTheMachinesOwnClock) {
   RotatingCluster cluster;
   const std::int64_t before_s = std::time(nullptr);

@@ -68,6 +68,18 @@ base::Result<void> store_progress(ClusterAccess& cluster, const RotationRecord& 
   return written ? base::Result<void>() : std::unexpected(written.error());
 }
 
+// The leader may have decided to finish `rotation` just before a recipient of the new key was removed, and
+// its write of that decision may still be on its way. This function stores the record again unchanged, so
+// that the leader's compare-and-set fails and the leader checks the members again. Returns the newest record,
+// which is finished if the leader's write came first.
+base::Result<RotationRecord> cancel_pending_finish(ClusterAccess& cluster, const RotationRecord& rotation) {
+  if (const auto stored = store_progress(cluster, rotation);
+      !stored && stored.error().reason != kRecordChanged) {
+    return std::unexpected(stored.error());
+  }
+  return read_rotation(cluster, node::ReadMode::linearizable);
+}
+
 }  // namespace
 
 CaRotation::CaRotation(ClusterAccess& cluster, CaRotationSettings settings)
@@ -91,7 +103,10 @@ base::Result<RotationStatus> CaRotation::start() {
   if (const auto usable = check_uses_only_tls(settings_.keyring.get(), settings_.allows_plaintext); !usable) {
     return std::unexpected(usable.error());
   }
-  const auto earlier = read_rotation(cluster_, node::ReadMode::linearizable);
+  auto earlier = read_rotation(cluster_, node::ReadMode::linearizable);
+  if (earlier && earlier->phase == RotationPhase::retiring && is_active(*earlier)) {
+    earlier = cancel_pending_finish(cluster_, *earlier);
+  }
   if (!earlier) {
     return std::unexpected(earlier.error());
   }

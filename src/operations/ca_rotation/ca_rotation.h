@@ -51,7 +51,9 @@ class CaRotation final : public Task {
   // registered before the background tasks start, so every node must construct its CaRotation before then.
   CaRotation(ClusterAccess& cluster, CaRotationSettings settings);
 
-  // These implement StartCaRotation and GetCaRotation. Both fail with NO_TLS if the node has no CA.
+  // These implement StartCaRotation and GetCaRotation. Both fail with NO_TLS if the node has no CA. start()
+  // joins a rotation that is in progress. Either way, the rotation ends with a CA whose key is unknown to
+  // every node that was removed before the call.
   [[nodiscard]] base::Result<RotationStatus> start();
   [[nodiscard]] base::Result<RotationStatus> status(node::ReadMode mode = node::ReadMode::linearizable) const;
 
