@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
-
+#include <future>
 #include <map>
 #include <set>
 #include <string>
@@ -47,6 +47,31 @@ TEST(Accounts, CreateAccountReturnsAnAccountAndASession) {
   EXPECT_EQ(found->account().id(), created->account().id());
   EXPECT_GE(found->as_of().position(), created->position());
   EXPECT_EQ(found->as_of().cluster_id().size(), 32U);
+}
+
+// A node that is still replaying the log has a state in an old format, which cannot store addresses.
+TEST(Accounts, SignUpAtALaggingNodeRecordsTheAddressInTheAuditLog) {
+  Api api;
+  api.node.freeze_stale_reads(true);
+  api.node.adjust_status([](node::NodeStatus& status) { status.newest_common_command = 0; });
+  api.node.write(chat::RaiseFormat{}, node::Deadline::max(), [](const auto& result) { EXPECT_TRUE(result); });
+
+  v1::CreateAccountRequest request;
+  request.set_name("alice");
+  request.set_password("password one");
+  std::promise<base::Result<std::string>> response;
+  api.service->call(*service::find_method(Api::service_of_method("CreateAccount"), "CreateAccount"),
+                    request.SerializeAsString(), {.address = "192.0.2.7"},
+                    [&response](base::Result<std::string> result) { response.set_value(std::move(result)); });
+  v1::CreateAccountResponse created;
+  ASSERT_TRUE(created.ParseFromString(response.get_future().get().value()));
+
+  api.node.freeze_stale_reads(false);
+  const auto audit =
+      api.call<v1::ListAuditLogResponse>(v1::ListAuditLogRequest(), "Bearer " + created.token());
+  ASSERT_TRUE(audit) << audit.error().message;
+  ASSERT_EQ(audit->entries_size(), 1);
+  EXPECT_EQ(audit->entries(0).address(), "192.0.2.7");
 }
 
 TEST(Accounts, TakenNameIsAFinalRefusal) {

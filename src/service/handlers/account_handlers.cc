@@ -92,7 +92,10 @@ void create_account(const CreateAccountCall& call) {
   if (!call->request().invitation().empty()) {
     command.invitation = chat::hash_link_code(call->request().invitation());
   }
-  precheck_command(call, command, !command.invitation, [call, command] {
+  // A lagging node may not know the cluster's state format yet, on which the command's origin and invitation
+  // depend. A linearizable read shows it the current format.
+  const bool may_read_stale = !command.invitation && is_format_usable(*call, chat::kNewestStateFormat);
+  precheck_command(call, command, may_read_stale, [call, command] {
     hash_password(call, call->request().password(), [call, prepared = command](std::string hash) mutable {
       prepared.password_hash = std::move(hash);
       propose_account(call, std::move(prepared));
