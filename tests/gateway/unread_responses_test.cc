@@ -128,6 +128,17 @@ TEST_F(UnreadResponses, BudgetAlsoAppliesToNonApiResponses) {
   EXPECT_EQ(round_trip("GET", "/healthz").status, 200);
 }
 
+// The error for an unknown method repeats the method's name, so a long name causes a large error.
+TEST_F(UnreadResponses, ErrorThatReplacesALargeResponseKeepsItsCorsHeader) {
+  const std::string origin = "http://localhost:" + std::to_string(port());
+  const std::string path = kMessages + std::string(9'000, 'x');
+  EXPECT_EQ(post_json(path, "{}", {}, {{"Origin", origin}}).status, 404);
+  const auto held = api_.service->response_budget()->charge(kResponseBudgetBytes);
+  const auto refused = post_json(path, "{}", {}, {{"Origin", origin}});
+  EXPECT_EQ(refused.status, 429);
+  EXPECT_EQ(refused.header("access-control-allow-origin"), origin);
+}
+
 TEST_F(UnreadResponses, DoNotBlockHealthAndMetricsEndpoints) {
   for (const auto& method : service::methods()) {
     for (int code = 0; code <= static_cast<int>(base::Code::unauthenticated); ++code) {

@@ -1,5 +1,7 @@
 #include "gateway/server/client_connection.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "gateway/rpc/connect_protocol.h"
@@ -18,9 +20,13 @@ void charge_response_body(Response& response, service::ResponseBudget& response_
   if (auto charge = response_budget.try_charge_read(response.body.size())) {
     response.charge = *std::move(charge);
   } else {
-    const bool should_close = response.close;
-    response = error_response(service::overloaded());
-    response.close = should_close;
+    Response refusal = error_response(service::overloaded());
+    refusal.close = response.close;
+    // Without the CORS headers, a browser would hide this error from the web app of another node.
+    std::ranges::copy_if(response.headers, std::back_inserter(refusal.headers), [](const auto& header) {
+      return header.first == "Access-Control-Allow-Origin" || header.first == "Vary";
+    });
+    response = std::move(refusal);
   }
 }
 
