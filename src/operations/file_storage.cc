@@ -34,6 +34,11 @@ base::Error combined_error(base::Error of_store, base::Error of_nodes) {
   return of_store.code == base::Code::data_loss ? std::move(of_nodes) : std::move(of_store);
 }
 
+health::Finding unknown_place_finding(const std::string& reason) {
+  return {health::kFileStoreSubject, health::Health::warning,
+          "this node cannot tell where files are kept: " + reason, "ask another node"};
+}
+
 }  // namespace
 
 // The parts that exist only if the settings name a file store. Each kind of call has its own workers, so that
@@ -311,13 +316,13 @@ std::string FileStorage::answer_member(const std::string& request) {
 }
 
 std::vector<health::Finding> FileStorage::findings() {
+  const bool has_caught_up = access_.status().as_of.age_ms.has_value();
   const auto view = cluster_.read_view(node::ReadMode::stale);
   if (!view) {
     if (!configured_) {
       return {};
     }
-    return {{health::kFileStoreSubject, health::Health::warning,
-             "this node cannot tell where files are kept: " + view.error().message, "ask another node"}};
+    return {unknown_place_finding(view.error().message)};
   }
   const bool is_store_unused = !configured_ && view->record.phase == node::FilePhase::on_nodes;
   if (is_store_unused && !view->record.inherited_folders.empty()) {
@@ -337,7 +342,14 @@ std::vector<health::Finding> FileStorage::findings() {
   if (is_store_unused && std::ranges::none_of(reports, requests_store)) {
     return {};
   }
-  return diagnose_file_store(view->record, reports, RestoreGuard(access_).is_rehearsal().value_or(false));
+  auto findings =
+      diagnose_file_store(view->record, reports, RestoreGuard(access_).is_rehearsal().value_or(false));
+  // An operator may delete the store's objects after an "ok", so that finding must not come from an old
+  // state.
+  if (!has_caught_up && findings.front().health == health::Health::ok) {
+    findings.front() = unknown_place_finding("it has not caught up with the cluster since it started");
+  }
+  return findings;
 }
 
 service::OperationsMetrics::FileStore FileStorage::metrics() const {

@@ -68,6 +68,15 @@ class FileStoreSuite(FileStoreTest):
         self.upload(2_000)
         self.assert_files_open()
 
+    def test_node_that_has_not_caught_up_does_not_say_where_files_are_kept(self) -> None:
+        self.start_cluster(3)
+        self.nodes.stop()
+        self.nodes.flags[1] = [*self.store_flags, "--keep-files", "nodes"]
+        self.nodes.launch(1)
+        self.wait_for_status("cannot tell where files are kept: it has not caught up")
+        self.nodes.start_node(2)
+        self.assertIn("files are kept on the nodes", self.cluster_command("file-store", "--wait"))
+
     def test_waiting_for_a_move_names_each_obstacle_and_honours_the_timeout(self) -> None:
         self.start_with_files(2)
 
