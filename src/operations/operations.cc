@@ -82,7 +82,7 @@ class Operations::Parts final : public service::OperationsApi {
         secrets_(cluster_, keyring),
         makes_backups_(settings.backups.has_value()),
         backups_(std::move(settings.backups), cluster_, sender_,
-                 [&replica](const std::stop_token& stop) { return replica.open_backup_source(stop); }),
+                 [this, &replica](const std::stop_token& stop) { return open_backup_source(replica, stop); }),
         rotation_(cluster_, {.keyring = keyring,
                              .allows_plaintext = settings.accepts_plaintext,
                              .renew_peer_connections = std::move(settings.renew_peer_connections)}),
@@ -215,6 +215,14 @@ class Operations::Parts final : public service::OperationsApi {
   }
 
  private:
+  backup::SourceResult open_backup_source(node::Replica& replica, const std::stop_token& stop) {
+    if (const auto prepared = integrations_.keys().prepare_for_backup(); !prepared) {
+      return std::unexpected("cannot prepare the keys for push, webhooks and logins for the backup: " +
+                             prepared.error().message);
+    }
+    return replica.open_backup_source(stop);
+  }
+
   // Returns whether the cluster was a rehearsal. Lost keys are replaced first, so that delivery can start as
   // soon as the rehearsal has ended.
   base::Result<bool> end_rehearsal() {

@@ -50,6 +50,20 @@ class BackupsInFolder(ScheduledBackupTest):
         self.assertLess(int(newest["addedBytes"]), len(self.contents) // 4)
         self.nodes.stop()
 
+    def test_first_backup_of_a_follower_contains_the_restore_copy_of_the_keys(self) -> None:
+        self.nodes.start()
+        token = self.nodes.call("AccountService/CreateAccount", name="ann", password="a long password")["token"]
+        self.nodes.call("PushService/GetPushKey", token)
+        # Only this follower gets the backup key, so the leader cannot store the restore copy.
+        follower = self.nodes.leader() % 3 + 1
+        self.nodes.stop_node(follower)
+        self.schedule(self.nodes)
+        self.nodes.start_node(follower)
+        self.wait_for_first_backup(f"n{follower}")
+        self.restore("restored")
+        files = [path for path in (self.folder / "restored").rglob("*") if path.is_file()]
+        self.assertTrue(any(b"integrations/for-restore" in path.read_bytes() for path in files))
+
     def test_wrong_key_and_flipped_bit_are_reported_and_the_next_backup_repairs_the_damage(self) -> None:
         self.nodes = self.cluster(1)
         self.start_chat_with_file()

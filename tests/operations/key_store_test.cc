@@ -122,6 +122,34 @@ TEST_F(KeyStoreTest, ARestoreWithANewCaRecoversTheKeysWithTheBackupKey) {
   EXPECT_FALSE(has_log_any_plaintext(keys));
 }
 
+TEST_F(KeyStoreTest, ANodeStoresTheRestoreCopyBeforeItsBackupEvenIfTheLeaderLacksTheBackupKey) {
+  const std::string keys = keys_of(open(original));
+  fake.add_member(2);
+  fake.set_leader(2);
+  KeyStore follower = open(original, kBackupKey);
+  std::ignore = follower.run_once({});
+  ASSERT_EQ(fake.record(kRestoreCopyRecord).value, "");
+
+  ASSERT_TRUE(follower.prepare_for_backup());
+  EXPECT_EQ(keys_of(open(new_keyring(), kBackupKey)), keys);
+}
+
+TEST_F(KeyStoreTest, PreparingForABackupCreatesNoKeysAndSucceedsIfTheLeaderStoresTheCopyFirst) {
+  ASSERT_TRUE(open(original, kBackupKey).prepare_for_backup());
+  EXPECT_TRUE(fake.writes().empty());
+
+  std::ignore = keys_of(open(original));
+  bool has_leader_run = false;
+  fake.on_write([&](base::NodeId, const Record&) {
+    if (!std::exchange(has_leader_run, true)) {
+      std::ignore = open(original, kBackupKey).run_once({});
+    }
+    return WriteFault::none;
+  });
+  EXPECT_TRUE(open(original, kBackupKey).prepare_for_backup());
+  EXPECT_TRUE(has_leader_run);
+}
+
 TEST_F(KeyStoreTest, LostKeysAreReplacedOnlyOnRequestAndNeverDuringACaRotation) {
   const std::string lost = keys_of(open(original, kBackupKey));
   fake.restore();

@@ -87,6 +87,22 @@ base::Result<bool> KeyStore::replace_if_unreadable() {
   return true;
 }
 
+base::Result<void> KeyStore::prepare_for_backup() {
+  if (settings_.read_backup_key().empty()) {
+    return {};
+  }
+  const auto update = [this]() -> base::Result<void> {
+    const auto stored = read(node::ReadMode::linearizable);
+    if (!stored) {
+      return std::unexpected(stored.error());
+    }
+    return stored->keys ? update_copy(*stored->keys) : base::Result<void>();
+  };
+  auto updated = update();
+  // Try once more if another write came first, because the leader may be writing the same restore copy.
+  return !updated && updated.error().reason == kRecordChanged ? update() : updated;
+}
+
 std::chrono::milliseconds KeyStore::run_once(const std::stop_token& /*stop*/) {
   const auto repaired = repair();
   if (repaired) {
