@@ -187,6 +187,7 @@ class BackupWriter {
     }
     if (contents->empty()) {
       blob.plan = BlobPlan::report_missing;
+      unrepaired_objects_ += *state == ObjectState::damaged ? 1U : 0U;
       return {};
     }
     repaired_objects_ += *state == ObjectState::damaged ? 1U : 0U;
@@ -215,14 +216,14 @@ class BackupWriter {
     return write_unless_intact(id, contents, Compression::none);
   }
 
-  // If this backup did a full check, clears the request for one. Otherwise, if this backup repaired an
-  // object, requests a full check by the next backup, because one damaged object suggests that there are
-  // more.
+  // If this backup did no full check but found damage, requests a full check, because one damaged object
+  // suggests that there are more. After a full check, clears the request unless a damaged object remains. The
+  // next backup would otherwise trust that object, because its size is right.
   Result<void> update_full_check_request() const {
-    if (is_full_check_) {
-      return repository_.clear_full_check_request();
+    if (!is_full_check_) {
+      return repaired_objects_ + unrepaired_objects_ > 0 ? repository_.request_full_check() : Result<void>();
     }
-    return repaired_objects_ > 0 ? repository_.request_full_check() : Result<void>();
+    return unrepaired_objects_ == 0 ? repository_.clear_full_check_request(options_.origin) : Result<void>();
   }
 
   // Writes the manifest, and then checks that this backup's repository lock still exists. If it does, no
@@ -290,19 +291,20 @@ class BackupWriter {
   std::vector<ObjectId> open_index_;  // The entries of the index that is written next.
   std::atomic<std::uint64_t> added_bytes_{0};
   std::atomic<std::uint64_t> repaired_objects_{0};
+  std::atomic<std::uint64_t> unrepaired_objects_{0};  // Damaged objects whose blob the source cannot supply.
 };
 
 }  // namespace
 
 Result<WrittenBackup> write_backup(const Repository& repository, backup::Source& source,
                                    const WriteOptions& options) {
-  const std::int64_t started_unix_s = options.now_unix_s();
+  const std::int64_t started_unix_s = options.started_unix_s ? *options.started_unix_s : options.now_unix_s();
   const auto lock = RepositoryLock::acquire(repository, LockKind::write,
                                             {source.contents().cluster_id, options.now_unix_s});
   if (!lock) {
     return std::unexpected(lock.error());
   }
-  const auto is_full_check = repository.is_full_check_requested();
+  const auto is_full_check = repository.is_full_check_requested(options.origin);
   if (!is_full_check) {
     return std::unexpected(is_full_check.error());
   }

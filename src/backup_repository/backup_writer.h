@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "backup/backup_source.h"
@@ -32,6 +33,8 @@ struct WriteOptions {
   base::ClusterId origin;  // The id of the cluster that made the chat's first scheduled backup.
   base::NodeId node;
   std::function<std::int64_t()> now_unix_s;
+  // The backup's date, or the current time if unset. The source must contain every change before this date.
+  std::optional<std::int64_t> started_unix_s;
   SpotCheckProgress spot_check;
   std::size_t max_ids_in_memory = kMaxIdsInMemory;
 };

@@ -9,15 +9,23 @@
 #include <map>
 #include <tuple>
 
+#include "base/hex.h"
+
 namespace parley::backup_repository {
 namespace {
 
 constexpr const char* kDescriptorName = "parley-repository";
 constexpr const char* kFullCheckMarkerName = "full-check-requested";
+constexpr const char* kFullCheckMarkerText = "Damage was found. The next backup checks all its objects.\n";
 constexpr std::string_view kManifestFolder = "backups/";
 // The form of a backup's name, in which 0 stands for any hex digit. The part before the last hyphen is the
 // date and time of the backup.
 constexpr std::string_view kBackupNamePattern = "0000-00-00-000000-00000000";
+
+// Returns the line that a chat appends to the marker once it has done the requested full check.
+std::string checked_line(const base::ClusterId& origin) {
+  return "checked " + base::to_string(origin) + "\n";
+}
 
 bool is_backup_name(std::string_view name) {
   return std::ranges::equal(name, kBackupNamePattern, [](char c, char expected) {
@@ -265,20 +273,29 @@ void Repository::clean_up(const std::string& name) const {
 }
 
 Result<void> Repository::request_full_check() const {
-  return store_->put(kFullCheckMarkerName, "Damage was found. The next backup checks all its objects.\n",
-                     stop_);
+  return store_->put(kFullCheckMarkerName, kFullCheckMarkerText, stop_);
 }
 
-Result<bool> Repository::is_full_check_requested() const {
+Result<bool> Repository::is_full_check_requested(const base::ClusterId& origin) const {
   const auto marker = store_->get(kFullCheckMarkerName, stop_);
   if (!marker && !marker.error().is_data_loss()) {
     return std::unexpected(marker.error());
   }
-  return marker || marker.error().kind == ErrorKind::damaged;
+  return marker ? !marker->contains(checked_line(origin)) : marker.error().kind == ErrorKind::damaged;
 }
 
-Result<void> Repository::clear_full_check_request() const {
-  return store_->remove(kFullCheckMarkerName, stop_);
+Result<void> Repository::clear_full_check_request(const base::ClusterId& origin) const {
+  const auto backups = list_backups();
+  if (!backups) {
+    return std::unexpected(backups.error());
+  }
+  const std::string marker =
+      store_->get(kFullCheckMarkerName, stop_).value_or(kFullCheckMarkerText) + checked_line(origin);
+  const bool have_all_checked = std::ranges::all_of(*backups, [&marker](const ListedBackup& backup) {
+    return !backup.summary || marker.contains(checked_line(backup.summary->origin));
+  });
+  return have_all_checked ? store_->remove(kFullCheckMarkerName, stop_)
+                          : store_->put(kFullCheckMarkerName, marker, stop_);
 }
 
 }  // namespace parley::backup_repository

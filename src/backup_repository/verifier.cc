@@ -29,15 +29,39 @@ class Verifier {
     for (auto& [name, damage] : result_.damaged_backups) {
       damage.objects = std::max<std::uint64_t>(damage.objects, 1);
     }
-    // Do not report a backup that was pruned during the verification: its objects were deleted on purpose.
-    std::erase_if(result_.damaged_backups, [this](const auto& entry) {
-      const auto manifest = repository_.read_manifest(entry.first);
-      return !manifest && manifest.error().kind == ErrorKind::missing;
-    });
+    for (const std::string& name : backup_names_) {
+      if (const auto checked = recheck_manifest(name); !checked) {
+        return std::unexpected(checked.error());
+      }
+    }
+    if (!backup_names_.empty() && result_.deleted_backups.size() == backup_names_.size()) {
+      return fail(ErrorKind::missing, "every backup that was being verified has disappeared from " +
+                                          repository_.store().location() +
+                                          "; check that this location is available, and try again");
+    }
     return result_;
   }
 
  private:
+  // Reads a backup's manifest again after all objects have been read, to see whether the backup still exists.
+  Result<void> recheck_manifest(const std::string& name) {
+    const auto manifest = repository_.read_manifest(name);
+    if (manifest) {
+      if (const std::uint64_t missing = manifest->summary.contents.missing_blobs; missing > 0) {
+        result_.missing_blobs[name] = missing;
+      }
+    } else if (manifest.error().kind == ErrorKind::missing) {
+      result_.damaged_backups.erase(name);
+      result_.deleted_backups.insert(name);
+    } else if (manifest.error().kind == ErrorKind::damaged) {
+      result_.damaged_backups.try_emplace(name,
+                                          BackupDamage{.objects = 1, .example = manifest.error().message});
+    } else {
+      return std::unexpected(manifest.error());
+    }
+    return {};
+  }
+
   ReferenceQuery query_for(std::span<const std::string> names) {
     const auto note_loss = [this](const std::string& name, const Error& loss) {
       result_.damaged_backups[name].example = loss.message;

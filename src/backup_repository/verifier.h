@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 
@@ -22,6 +23,10 @@ struct Verification {
   std::uint64_t checked_objects = 0;
   std::uint64_t checked_bytes = 0;
   std::map<std::string, BackupDamage> damaged_backups;  // By the backup's name.
+  // For each incomplete backup, the number of blobs that the chat could not supply when the backup was made.
+  std::map<std::string, std::uint64_t> missing_blobs;
+  // The backups that were deleted during the verification, normally by pruning. They do not count as damaged.
+  std::set<std::string> deleted_backups;
 };
 
 struct VerifyOptions {
@@ -31,7 +36,7 @@ struct VerifyOptions {
 };
 
 // Verifies the named backups. Any damage is reported in the Verification. An error means that the
-// verification could not be completed.
+// verification could not be completed, for example because all the named backups disappeared meanwhile.
 [[nodiscard]] Result<Verification> verify_backups(const Repository& repository,
                                                   std::span<const std::string> backup_names,
                                                   const VerifyOptions& options = {});

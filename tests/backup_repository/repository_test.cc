@@ -327,7 +327,7 @@ TEST_P(FlippedBitTest, DamageInADataObjectIsReportedAndThenRepaired) {
     FakeSource source(chat, kOurCluster, 2);
     EXPECT_EQ(write_from(repository, source)->repaired_objects, 1U);
     EXPECT_THAT(verify(repository).damaged_backups, IsEmpty());
-    EXPECT_EQ(repository.is_full_check_requested(), false);
+    EXPECT_EQ(repository.is_full_check_requested(kOurCluster), false);
   }
 }
 
@@ -389,7 +389,7 @@ TEST_F(RepositoryTest, SpotCheckFindsARottenBlobWithinOneRoundAndTriggersAFullCh
     ++backups;
   }
   EXPECT_EQ(backups, 256);
-  EXPECT_EQ(repository.is_full_check_requested(), true);
+  EXPECT_EQ(repository.is_full_check_requested(kOurCluster), true);
   expect_restores(first, chat);
 }
 
@@ -408,6 +408,50 @@ TEST_F(RepositoryTest, BlobThatDisappearsAndCannotBeReplacedDoesNotCountAsRepair
   ASSERT_EQ(outcome_of(written), "success");
   EXPECT_EQ(written->summary.contents.missing_blobs, 1U);
   EXPECT_EQ(written->repaired_objects, 0U);
+}
+
+TEST_F(RepositoryTest, DamagedBlobThatTheChatCannotSupplyAtFirstIsRepairedByALaterBackup) {
+  const std::string first = write(monday)->name;
+  stored_blob("blob 2")[5] ^= 1;
+  ASSERT_EQ(outcome_of(open().request_full_check()), "success");
+  FakeSource source(monday, kOurCluster, 2);
+  source.lost_blobs = {"blob 2"};
+  EXPECT_EQ(write_from(open(), source)->summary.contents.missing_blobs, 1U);
+
+  EXPECT_EQ(write(monday)->repaired_objects, 1U);
+  expect_restores(first, monday);
+  EXPECT_EQ(count_objects("full-check-requested"), 0U);
+}
+
+TEST_F(RepositoryTest, EachChatThatSharesTheLocationDoesItsOwnFullCheck) {
+  const std::string ours = write(monday)->name;
+  ASSERT_EQ(outcome_of(write(tuesday, kOtherCluster)), "success");
+  stored_blob("blob 0")[5] ^= 1;  // Only our chat has this blob.
+  ASSERT_EQ(outcome_of(open().request_full_check()), "success");
+
+  EXPECT_EQ(write(tuesday, kOtherCluster)->repaired_objects, 0U);
+  EXPECT_EQ(open().is_full_check_requested(kOtherCluster), false);
+  EXPECT_EQ(write(monday)->repaired_objects, 1U);
+  expect_restores(ours, monday);
+  EXPECT_EQ(count_objects("full-check-requested"), 0U);
+}
+
+TEST_F(RepositoryTest, BackupThatIsPrunedDuringVerificationCountsAsNeitherIntactNorDamaged) {
+  const std::string first = write(monday)->name;
+  const std::string second = write(tuesday)->name;
+  const Repository repository = open();
+  before_request("GET", "data/",
+                 [&] { EXPECT_EQ(outcome_of(prune_all_but(second, repository)), "success"); });
+  const Verification verification = verify(repository);
+  EXPECT_THAT(verification.damaged_backups, IsEmpty());
+  EXPECT_THAT(verification.deleted_backups, ElementsAre(first));
+}
+
+TEST_F(RepositoryTest, VerificationFailsIfAllBackupsDisappearMeanwhile) {
+  const std::vector names{write(monday)->name, write(tuesday)->name};
+  const Repository repository = open();
+  before_request("GET", "data/", [&] { s3.objects.clear(); });
+  EXPECT_THAT(outcome_of(verify_backups(repository, names)), HasSubstr("disappeared"));
 }
 
 TEST_F(RepositoryTest, BackupFailsIfTheStoreDamagesWhatItIsGiven) {
@@ -432,6 +476,7 @@ TEST_F(RepositoryTest, IncompleteBackupDoesNotDisplaceTheLastCompleteOne) {
   source.lost_blobs = {"blob 2", "blob 5"};
   const auto incomplete = write_from(open(), source);
   EXPECT_EQ(incomplete->summary.contents.missing_blobs, 1U);
+  EXPECT_THAT(verify(open()).missing_blobs, ElementsAre(::testing::Pair(incomplete->name, 1U)));
   ASSERT_EQ(outcome_of(prune_all_but(incomplete->name, open())), "success");
   expect_restores(complete, monday);
 }

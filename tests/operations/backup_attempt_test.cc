@@ -27,9 +27,10 @@ class BackupAttemptTest : public ::testing::Test {
       if (!source_error.empty()) {
         return std::unexpected(source_error);
       }
+      elapsed_s += copy_duration_s;
       return std::make_unique<backup_repository::FakeSource>(chat, cluster_id, attempts);
     };
-    const auto now_unix_s = [this] { return 1'800'000'000 + attempts; };
+    const auto now_unix_s = [this] { return 1'800'000'000 + attempts + elapsed_s; };
     const auto result =
         run_backup_attempt({settings, unused_sender, open_source, now_unix_s, {.cluster_id = cluster_id}},
                            access, stop.get_token());
@@ -65,9 +66,20 @@ class BackupAttemptTest : public ::testing::Test {
   std::stop_source stop;
   std::string source_error;
   int attempts = 0;
+  int copy_duration_s = 0;  // How far the clock advances while the state is copied.
+  int elapsed_s = 0;
   int max_objects = 1'000;
   int stop_at_objects = 1'000;
 };
+
+// After a restore, an operator uses the backup's date to tell which erasures must be repeated. So the backup
+// must contain everything that happened before that date.
+TEST_F(BackupAttemptTest, BackupIsDatedBeforeTheStateIsCopied) {
+  copy_duration_s = 600;
+  ASSERT_EQ(back_up(1), "success");
+  const auto backups = backup_repository::Repository::open(access, {})->list_backups().value();
+  EXPECT_EQ(backups.at(0).summary->contents.created_unix_ms, 1'800'000'001'000U);
+}
 
 TEST_F(BackupAttemptTest, FirstBackupThatDoesNotFitLeavesNothingBehind) {
   max_objects = 5;

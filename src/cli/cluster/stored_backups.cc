@@ -114,22 +114,27 @@ backup_repository::Result<std::vector<std::string>> names_to_verify(const Reposi
 }
 
 // Returns a description of what is wrong with the backup, or an empty string.
-std::string find_backup_problem(const Repository& repository, const std::string& name,
+std::string find_backup_problem(const std::string& name,
                                 const backup_repository::Verification& verification) {
   if (const auto damage = verification.damaged_backups.find(name);
       damage != verification.damaged_backups.end()) {
     const auto& [objects, example] = damage->second;
     return objects == 1 ? example : fmt::format("{} (and {} more objects)", example, objects - 1);
   }
-  const auto manifest = repository.read_manifest(name);
-  const std::uint64_t missing = manifest ? manifest->summary.contents.missing_blobs : 0;
-  return missing == 0 ? ""
-                      : fmt::format("it lacks {} file chunks that no node had when it was made", missing);
+  const auto missing = verification.missing_blobs.find(name);
+  return missing == verification.missing_blobs.end()
+             ? ""
+             : fmt::format("it lacks {} file chunks that no node had when it was made", missing->second);
 }
 
 ExitCode report_verification(const CliContext& context, const Repository& repository,
                              const std::map<std::string, std::string>& problems,
                              const backup_repository::Verification& verification, bool is_repair_requested) {
+  if (!context.json()) {
+    for (const std::string& name : verification.deleted_backups) {
+      print_line(name + " was deleted during the verification");
+    }
+  }
   std::size_t bad_backups = 0;
   for (const auto& [name, problem] : problems) {
     bad_backups += problem.empty() ? 0U : 1U;
@@ -209,7 +214,9 @@ ExitCode verify_stored_backups(CliContext& context, const StoredBackups& stored,
   }
   std::map<std::string, std::string> problems;
   for (const std::string& verified : *names) {
-    problems[verified] = find_backup_problem(*repository, verified, *verification);
+    if (!verification->deleted_backups.contains(verified)) {
+      problems[verified] = find_backup_problem(verified, *verification);
+    }
   }
   // If there is damage, request a full check, so that the next backup replaces the damaged blobs. The request
   // writes to the repository, so it fails with read-only credentials. The result is reported in either case.

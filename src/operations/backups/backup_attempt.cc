@@ -20,6 +20,7 @@ using backup_repository::WrittenBackup;
 // returns, so it does not take up space during pruning.
 backup_repository::Result<WrittenBackup> copy_and_write(const BackupAttempt& attempt,
                                                         const Repository& repository) {
+  const std::int64_t started_unix_s = attempt.now_unix_s();
   const auto source = attempt.open_source(repository.stop());
   if (!source) {
     // The copy of the state may have failed because backups in a folder on the same disk use up the space.
@@ -34,6 +35,7 @@ backup_repository::Result<WrittenBackup> copy_and_write(const BackupAttempt& att
                                          {.origin = attempt.claimed.origin,
                                           .node = attempt.claimed.lease.holder,
                                           .now_unix_s = attempt.now_unix_s,
+                                          .started_unix_s = started_unix_s,
                                           .spot_check = attempt.claimed.spot_check});
 }
 
