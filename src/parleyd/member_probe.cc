@@ -149,6 +149,7 @@ std::optional<ClusterProbe> probe_cluster(wal::FileSystem& files, const Options&
                                                                  : log.configurations.back().configuration,
                      .self = {options.id, recovered->incarnation},
                      .has_lost_log = std::filesystem::exists(folder + "/" + node::kWipeMarkerFile, ignored),
+                     .has_state = stored.applied > 0,
                      .applied = stored.applied};
   std::vector<std::future<ProbedMember>> probes;
   for (const raft::Member& member : raft::all_members(probe.configuration)) {

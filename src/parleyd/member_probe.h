@@ -37,6 +37,7 @@ struct ClusterProbe {
   raft::Configuration configuration;  // The newest configuration in this node's log.
   raft::Member self;
   bool has_lost_log = false;  // If true, this node cannot vote until it has been rebuilt.
+  bool has_state = false;     // False if the state is missing, empty or unreadable.
   std::uint64_t applied = 0;  // The last position that this node has applied.
   std::vector<ProbedMember> others;
 

@@ -77,7 +77,21 @@ bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
     fmt::print("Node {} {}.\n", other.member.id.value(), describe_probed(other, probe->applied));
   }
   std::fflush(stdout);
-  if (!probe->has_majority() || options.force) {
+  if (options.force) {
+    return true;
+  }
+  if (!probe->has_state && std::ranges::any_of(probe->others, [](const ProbedMember& other) {
+        return other.peer_address.empty();
+      })) {
+    fmt::print(
+        stderr,
+        "--recover-alone: this command cannot check whether the other nodes are running, because this "
+        "node's state, which holds their addresses, is missing or damaged. Recover another node if you "
+        "can. Otherwise make sure that the other nodes are stopped, and add --force.\nNothing was "
+        "changed.\n");
+    return false;
+  }
+  if (!probe->has_majority()) {
     return true;
   }
   if (std::ranges::none_of(probe->others, &ProbedMember::accepts_writes) &&
@@ -145,7 +159,7 @@ int recover_alone(const Options& options) {
       *files, {.data_folder = options.data_folder, .id = options.id},
       [&](const node::RecoverySummary& survival) { print_recovery_summary(options, survival); });
   if (!done) {
-    fmt::print(stderr, "--recover-alone: {}\nNothing was changed.\n", done.error());
+    fmt::print(stderr, "--recover-alone: {}\nThe node was not recovered.\n", done.error());
     return EXIT_FAILURE;
   }
   fmt::print(
@@ -164,11 +178,21 @@ int restore(const Options& options) {
     fmt::print(stderr, "--restore: {}\n", contents.error());
     return EXIT_FAILURE;
   }
+  fmt::print("Restored: {}.\n", backup::describe(*contents));
+  if (contents->missing_blobs > 0) {
+    // `parley setup` recognizes this line by its first word.
+    fmt::print(
+        "Warning: the restored chat lacks {} of its {} file chunks, so some uploaded files cannot be opened. "
+        "Keep "
+        "any old data folders and file store, because they may have the only copies. `parley cluster verify` "
+        "lists the affected files.\n",
+        contents->missing_blobs, contents->blobs);
+  }
   fmt::print(
-      "Restored: {}.\nAccounts, passwords and sessions have also returned to the time of the backup.\nNode "
+      "Accounts, passwords and sessions have also returned to the time of the backup.\nNode "
       "{} is now a single-node cluster with a new cluster id. Start it without --restore and --cluster, then "
       "start the other nodes with an empty --data and --join.\n{}",
-      backup::describe(*contents), options.id.value(), kConfirmationAdvice);
+      options.id.value(), kConfirmationAdvice);
   return EXIT_SUCCESS;
 }
 

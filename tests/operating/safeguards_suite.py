@@ -55,6 +55,16 @@ class Safeguards(ProgramTest):
         cluster.start_node(3)
         self.assertEqual(inbox(cluster, token, 3), ["kept"])
 
+    def test_recover_alone_refuses_if_the_addresses_of_the_others_are_lost_with_the_state(self) -> None:
+        cluster, token = self.start_cluster_with_message(3)
+        cluster.stop_node(3)
+        recover = "parleyd --id 3 --data n3 --recover-alone"
+        self.assertIn("cannot check whether the other nodes are running", self.shell(f"rm n3/state*; {recover}", code=1))
+        cluster.stop()
+        self.shell(f"{recover} --force")
+        cluster.start_node(3)
+        self.assertEqual(inbox(cluster, token, 3), ["kept"])
+
     def test_doctor_on_joining_node_reports_duplicate_id(self) -> None:
         cluster, _ = self.start_cluster_with_message(1)
         cluster.start_node(2)

@@ -312,12 +312,24 @@ class Setup(ProgramTest):
         self.assertIn("rotate-ca --wait", refusal)
         self.assertEqual(json.loads(self.parley("--json", "cluster", "invite"))["nodeId"], 3)
 
-    def test_restore_warns_about_an_old_backup(self):
-        old = ROOT / "tests/released/format-1.backup"
-        done = subprocess.run([str(word) for word in (BUILD / "parley", "--json", "setup", *self.first.flags, *self.first.domain, "--restore", old,
+    def warnings_of_restore(self, backup):
+        """Restores `backup` on the first host, and returns the messages of the warnings by reason."""
+        done = subprocess.run([str(word) for word in (BUILD / "parley", "--json", "setup", *self.first.flags, *self.first.domain, "--restore", backup,
                                                       "--rehearsal")], capture_output=True, text=True, timeout=TIMEOUT_S, check=True)
-        warnings = {line["warning"]["reason"]: line["warning"]["message"] for line in map(json.loads, done.stderr.splitlines())}
+        return {line["warning"]["reason"]: line["warning"]["message"] for line in map(json.loads, done.stderr.splitlines())}
+
+    def test_restore_warns_about_an_old_backup(self):
+        warnings = self.warnings_of_restore(ROOT / "tests/released/format-1.backup")
         self.assertRegex(warnings.get("OLD_BACKUP", ""), r"this backup is \d+ (hours|days) old")
+        self.assertNotIn("FILES_LACKING", warnings)
+
+    def test_restore_warns_about_a_backup_that_lacks_files(self):
+        self.command(BUILD / "parleyd", "--id", 1, "--data", "n1", "--restore", ROOT / "tests/released/format-2.backup")
+        blob, = self.folder.glob("n1/blobs/??/*")
+        blob.unlink()
+        self.cluster(1).start()
+        self.assertIn("chunks missing", self.parley("cluster", "backup", "incomplete", "--data", "n1", code=1))
+        self.assertIn("lacks 1 of its 1 file chunks", self.warnings_of_restore(self.folder / "incomplete").get("FILES_LACKING", ""))
 
     def test_replaced_key_is_kept_although_the_output_is_closed(self):
         host = self.first

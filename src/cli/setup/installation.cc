@@ -422,11 +422,15 @@ class Installation {
     if (!output) {
       return std::unexpected(output.error());
     }
-    // Show only the first lines of parleyd's output, which describe the backup. The remaining lines are
-    // instructions for an operator who restores by hand.
+    // Show only the first lines of parleyd's output, which describe the backup and warn if it lacks files.
+    // The remaining lines are instructions for an operator who restores by hand.
     std::istringstream lines(*output);
     for (std::string line; std::getline(lines, line) && !line.starts_with("Accounts,");) {
-      reporter_.begin_step(line);
+      if (constexpr std::string_view kWarning = "Warning: "; line.starts_with(kWarning)) {
+        reporter_.warn({"FILES_LACKING", line.substr(kWarning.size())});
+      } else {
+        reporter_.begin_step(line);
+      }
     }
     if (const auto old = check_backup_age(*output)) {
       reporter_.warn(*old);
