@@ -116,6 +116,10 @@ TEST_F(CliCluster, VerifyListsEachNodeAndFailsOnMismatch) {
   EXPECT_EQ(run({"verify"}).exit_code, 1);
   set_outcome(compared({not_reported, not_reported, unreachable}));
   EXPECT_EQ(run({"verify"}).exit_code, 3) << "the result is not known yet";
+  set_outcome(compared({same, not_reported, not_reported}));
+  EXPECT_EQ(run({"verify"}).exit_code, 3) << "a single hash was compared with nothing";
+  set_outcome(compared({same}));
+  EXPECT_EQ(run({"verify"}).exit_code, 0);
 }
 
 TEST_F(CliCluster, ExitCodeDistinguishesRefusedUnavailableAndUnknown) {

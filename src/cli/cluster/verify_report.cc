@@ -85,10 +85,12 @@ ExitCode exit_code_of(const v1::VerifyNodesResponse& response) {
       })) {
     return ExitCode::refused;
   }
-  return std::ranges::any_of(response.nodes(),
-                             [](const v1::ComparedNode& node) { return has_reported_hash(node.likeness()); })
-             ? ExitCode::done
-             : ExitCode::unavailable;
+  // A single hash proves nothing while other nodes are still computing theirs.
+  const auto reported =
+      std::ranges::count_if(response.nodes(), has_reported_hash, &v1::ComparedNode::likeness);
+  const bool is_any_pending =
+      std::ranges::count(response.nodes(), v1::LIKENESS_NOT_COUNTED, &v1::ComparedNode::likeness) > 0;
+  return reported >= (is_any_pending ? 2 : 1) ? ExitCode::done : ExitCode::unavailable;
 }
 
 }  // namespace parley::cli

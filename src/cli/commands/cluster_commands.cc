@@ -186,15 +186,13 @@ ExitCode verify_cluster(CliContext& context, const ClusterArgs& args) {
     std::ranges::for_each(format_verify_table(done->response), print_line);
     std::ranges::for_each(format_verify_table(file_results), print_line);
   }
+  if (std::ranges::any_of(file_results.nodes(), [](const auto& node) { return node.lacking() > 0; })) {
+    return ExitCode::refused;
+  }
   if (const ExitCode verdict = exit_code_of(done->response); verdict != ExitCode::done) {
     return verdict;
   }
-  if (!files) {
-    return context.fail(files.error());
-  }
-  return std::ranges::any_of(file_results.nodes(), [](const auto& node) { return node.lacking() > 0; })
-             ? ExitCode::refused
-             : ExitCode::done;
+  return files ? ExitCode::done : context.fail(files.error());
 }
 
 // Implements `cluster status --data`. The local node is queried through its admin socket, which needs no
