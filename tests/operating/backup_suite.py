@@ -6,6 +6,7 @@ import html
 import json
 import os
 import re
+import signal
 import sqlite3
 import subprocess
 import unittest
@@ -100,6 +101,28 @@ class Backup(ProgramTest):
             wait_until(lambda: [path.name for path in self.folder.glob("n1/blobs/of-*")] == [mark], "the blobs are marked as belonging only to this cluster")
             cluster.start_node(2 if "--restore" in flags else 3)  # Add a member, so that --recover-alone has a node to drop.
             cluster.stop()
+
+    def test_doctor_reports_files_of_the_old_cluster_that_survived_a_restore(self) -> None:
+        cluster = self.cluster(1)
+        marker = self.folder / "n1/blobs" / f"of-cluster-{'ab' * 16}"
+        marker.parent.mkdir(parents=True)
+        marker.touch()
+        self.command(BUILD / "parleyd", "--id", 1, "--data", "n1", "--restore", ROOT / "tests/released/format-2.backup")
+        cluster.start()
+        wait_until(lambda: len(list(marker.parent.glob("of-cluster-*"))) == 2, "the node adds its own marker")
+        self.assertRegex(self.parley("cluster", "doctor", "--data", "n1", code=None), f"may hold erased content: blobs/{marker.name}\n")
+
+    def test_backup_does_not_replace_a_file_that_appears_while_it_runs(self) -> None:
+        cluster = self.cluster(1)
+        cluster.start()
+        command = [BUILD / "parley", "--timeout", str(TIMEOUT_S), "cluster", "backup", "file", "--data", "n1"]
+        cluster.running[1].send_signal(signal.SIGSTOP)
+        with subprocess.Popen(command, cwd=self.folder, stderr=subprocess.PIPE, text=True) as backup:
+            wait_until(lambda: list(self.folder.glob("*file*")), "the command has created its temporary file")
+            (self.folder / "file").write_text("another backup")
+            cluster.running[1].send_signal(signal.SIGCONT)
+            self.assertIn("exists", backup.stderr.read())
+        self.assertEqual((self.folder / "file").read_bytes(), b"another backup")
 
     def test_export_has_all_own_messages_and_escapes_html(self) -> None:
         cluster = self.cluster(1)

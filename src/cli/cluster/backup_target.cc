@@ -81,7 +81,7 @@ std::expected<void, std::string> BackupTarget::write(std::string_view bytes) {
 
 std::expected<void, std::string> BackupTarget::finish() {
   if (file_) {
-    return file_->commit();
+    return file_->commit_if_absent();  // Another backup may have taken the name since open() checked it.
   }
   // Sync the stream, because it may be redirected to a file. Ignore EINVAL, which fsync() returns for a pipe
   // or a socket.

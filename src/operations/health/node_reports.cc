@@ -113,7 +113,7 @@ std::string NodeReports::encode_own_report() const {
       report.set_uncovered_host_name(own_web_app_host(status));
     }
   }
-  for (const std::string& copy : list_set_aside_copies(local_.data_folder)) {
+  for (const std::string& copy : list_set_aside_copies(local_.data_folder, status.cluster_id)) {
     report.add_set_aside_copies(copy);
   }
   report.set_uses_acme(local_.uses_acme);

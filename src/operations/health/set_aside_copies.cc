@@ -4,6 +4,8 @@
 #include <filesystem>
 #include <string_view>
 
+#include "base/hex.h"
+
 namespace parley::operations {
 namespace {
 
@@ -16,9 +18,14 @@ bool is_set_aside_copy(std::string_view name) {
          (name.starts_with("state") && name.contains(".db."));
 }
 
+bool is_marker_of_other_cluster(std::string_view name, const base::ClusterId& own_id) {
+  return name.starts_with("of-cluster-") && !own_id.is_none() && !name.ends_with(base::to_string(own_id));
+}
+
 }  // namespace
 
-std::vector<std::string> list_set_aside_copies(const std::string& data_folder) {
+std::vector<std::string> list_set_aside_copies(const std::string& data_folder,
+                                               const base::ClusterId& cluster_id) {
   namespace fs = std::filesystem;
   std::vector<std::string> copies;
   // If the blobs are on a separate disk, they are set aside within their own folder.
@@ -26,7 +33,8 @@ std::vector<std::string> list_set_aside_copies(const std::string& data_folder) {
     std::error_code error;
     for (fs::directory_iterator entry(fs::path(data_folder) / prefix, error);
          !error && entry != fs::directory_iterator(); entry.increment(error)) {
-      if (const std::string name = entry->path().filename(); is_set_aside_copy(name)) {
+      const std::string name = entry->path().filename();
+      if (is_set_aside_copy(name) || is_marker_of_other_cluster(name, cluster_id)) {
         copies.push_back(prefix + name);
       }
     }
