@@ -49,6 +49,23 @@ test('the parts that load on demand work offline', async ({ open, person, consol
   await expect(chat.messages.last()).toContainText('🎉');
 });
 
+test('without a service worker, a conversation opens after the node that served the web app has failed', async ({
+  open,
+  person,
+  cluster,
+}) => {
+  const ann = await person('ann');
+  await ann.send(ann.name, 'Notes');
+  const chat = await open({ as: ann, serviceWorkers: 'block' });
+  await chat.page.waitForFunction(() =>
+    performance.getEntriesByType('resource').some(({ name }) => name.includes('/conversation_part-')),
+  );
+  await chat.page.waitForFunction(() => localStorage.getItem('parley.nodes'));
+  await cluster.kill(1);
+  await chat.row(ann.name).click();
+  await chat.expectBodies(['Notes']);
+});
+
 test('a part that cannot be loaded is reported, and the text stays readable', async ({
   open,
   person,
