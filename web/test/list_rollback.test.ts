@@ -263,6 +263,28 @@ describe('an activity list', () => {
   });
 });
 
+test.each(['during', 'after'])(
+  'a message that a later page of unread counts includes counts once if its event arrives %s the load',
+  async (when) => {
+    const pages = [
+      { asOf: asOf(100n), nextPageToken: 'more' },
+      { asOf: asOf(101n), counts: [{ conversationId, unreadCount: 1 }] },
+    ].map((page) => create(api.GetUnreadCountsResponseSchema, page));
+    const pagedReader = { read: () => Promise.resolve(pages.shift()) } as unknown as ClusterReader;
+    const list = new UnreadCounts(pagedReader, account, feed, store);
+    onEvent = (event) => list.apply(event);
+    const receiveMessage = (id: bigint) => receive(id, { case: 'message', value: messageOf(id) });
+
+    const loaded = list.load();
+    if (when === 'after') await loaded;
+    receiveMessage(101n);
+    await loaded;
+    expect(list.counts.value.get(conversationId)).toBe(1);
+    receiveMessage(102n);
+    expect(list.counts.value.get(conversationId)).toBe(2);
+  },
+);
+
 test('the room list keeps an unread count that cannot be computed from an older response', async () => {
   const rooms = openRooms();
   await rooms.load(100n, [90n]);

@@ -24,6 +24,10 @@ import type { Store } from '../storage/store';
 const kPageSize = 500;
 const kMaxPages = 20;
 
+// For each conversation, the log position of the page that its count came from. The count already includes all
+// messages up to that position, which can be later than the position of the first page.
+type CountedAt = ReadonlyMap<bigint, bigint>;
+
 // Whether the event may change the counts in a way that only a reload reveals.
 const needsReload = (event: WatchResponse['event']): boolean =>
   event.case === 'personalChange'
@@ -35,6 +39,7 @@ export class UnreadCounts {
   readonly isLoaded = signal(false);
   readonly #guard: RollbackGuard;
   #loads = 0;
+  #countedAt: CountedAt = new Map();
   readonly #cached;
   readonly #reader: ClusterReader;
   readonly #account: bigint;
@@ -75,6 +80,7 @@ export class UnreadCounts {
   async load(): Promise<LoadResult & ResponseSource> {
     const load = ++this.#loads;
     const counts = new Map<bigint, number>();
+    const countedAt = new Map<bigint, bigint>();
     let token = '';
     let asOf: bigint | undefined;
     let clusterId = '';
@@ -87,19 +93,23 @@ export class UnreadCounts {
       }));
       asOf = minPosition(asOf, positionAsOf(response.asOf));
       clusterId = clusterIdOf(response.asOf);
-      for (const each of response.counts) counts.set(each.conversationId, each.unreadCount);
+      for (const each of response.counts) {
+        counts.set(each.conversationId, each.unreadCount);
+        countedAt.set(each.conversationId, positionAsOf(response.asOf));
+      }
       token = response.nextPageToken;
       if (token === '') break;
     }
     const position = asOf ?? 0n;
     let isComplete = this.#feed.hasAllSince(position);
     for (const { event } of this.#feed.since(position)) {
-      if (event.case === 'message') this.#count(counts, event.value);
+      if (event.case === 'message') this.#count(counts, countedAt, event.value);
       else if (needsReload(event)) isComplete = false;
     }
     const result = { position, clusterId, isComplete };
     if (load !== this.#loads) return result;
     if (!this.#guard.accept(result)) return { ...result, isComplete: false };
+    this.#countedAt = countedAt;
     this.#setCounts(counts);
     this.isLoaded.value = true;
     return result;
@@ -112,13 +122,14 @@ export class UnreadCounts {
     if (this.#guard.isLate(event)) return false;
     if (event.event.case !== 'message') return needsReload(event.event);
     const counts = new Map(this.counts.peek());
-    if (this.#count(counts, event.event.value)) this.#setCounts(counts);
+    if (this.#count(counts, this.#countedAt, event.event.value)) this.#setCounts(counts);
     return false;
   }
 
-  #count(counts: Map<bigint, number>, message: Message): boolean {
+  #count(counts: Map<bigint, number>, countedAt: CountedAt, message: Message): boolean {
     if (message.recipientId !== this.#account || message.senderId === this.#account || message.read)
       return false;
+    if (message.id <= (countedAt.get(message.conversationId) ?? 0n)) return false;
     counts.set(message.conversationId, (counts.get(message.conversationId) ?? 0) + 1);
     return true;
   }
