@@ -33,7 +33,7 @@ struct WriteOptions {
   base::ClusterId origin;  // The id of the cluster that made the chat's first scheduled backup.
   base::NodeId node;
   std::function<std::int64_t()> now_unix_s;
-  // The backup's date, or the current time if unset. The source must contain every change before this date.
+  // The time at which the backup began, which defaults to now. The source must contain every earlier change.
   std::optional<std::int64_t> started_unix_s;
   SpotCheckProgress spot_check;
   std::size_t max_ids_in_memory = kMaxIdsInMemory;

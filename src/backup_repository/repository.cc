@@ -285,15 +285,14 @@ Result<bool> Repository::is_full_check_requested(const base::ClusterId& origin) 
 }
 
 Result<void> Repository::clear_full_check_request(const base::ClusterId& origin) const {
+  // If the backups cannot be listed, another chat may still need the marker, so keep it.
   const auto backups = list_backups();
-  if (!backups) {
-    return std::unexpected(backups.error());
-  }
   const std::string marker =
       store_->get(kFullCheckMarkerName, stop_).value_or(kFullCheckMarkerText) + checked_line(origin);
-  const bool have_all_checked = std::ranges::all_of(*backups, [&marker](const ListedBackup& backup) {
-    return !backup.summary || marker.contains(checked_line(backup.summary->origin));
-  });
+  const bool have_all_checked =
+      backups && std::ranges::all_of(*backups, [&marker](const ListedBackup& backup) {
+        return !backup.summary || marker.contains(checked_line(backup.summary->origin));
+      });
   return have_all_checked ? store_->remove(kFullCheckMarkerName, stop_)
                           : store_->put(kFullCheckMarkerName, marker, stop_);
 }

@@ -35,9 +35,9 @@ class Verifier {
       }
     }
     if (!backup_names_.empty() && result_.deleted_backups.size() == backup_names_.size()) {
-      return fail(ErrorKind::missing, "every backup that was being verified has disappeared from " +
+      return fail(ErrorKind::missing, "the backups that were being verified no longer exist in " +
                                           repository_.store().location() +
-                                          "; check that this location is available, and try again");
+                                          "; they may have been pruned, or the location may be unavailable");
     }
     return result_;
   }

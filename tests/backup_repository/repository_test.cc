@@ -436,6 +436,18 @@ TEST_F(RepositoryTest, EachChatThatSharesTheLocationDoesItsOwnFullCheck) {
   EXPECT_EQ(count_objects("full-check-requested"), 0U);
 }
 
+TEST_F(RepositoryTest, FullCheckSucceedsAlthoughTheManifestOfAnotherChatMayNotBeRead) {
+  const std::string theirs = write(tuesday, kOtherCluster)->name;
+  ASSERT_EQ(outcome_of(open().request_full_check()), "success");
+  s3.intercept = [&theirs](const outbound::Request& request) {
+    return request.url.contains(theirs) ? std::optional<outbound::Result>(FakeS3::error(403, "AccessDenied"))
+                                        : std::nullopt;
+  };
+  ASSERT_EQ(outcome_of(write(monday)), "success");
+  EXPECT_EQ(open().is_full_check_requested(kOurCluster), false);
+  EXPECT_EQ(open().is_full_check_requested(kOtherCluster), true);
+}
+
 TEST_F(RepositoryTest, BackupThatIsPrunedDuringVerificationCountsAsNeitherIntactNorDamaged) {
   const std::string first = write(monday)->name;
   const std::string second = write(tuesday)->name;
@@ -451,7 +463,7 @@ TEST_F(RepositoryTest, VerificationFailsIfAllBackupsDisappearMeanwhile) {
   const std::vector names{write(monday)->name, write(tuesday)->name};
   const Repository repository = open();
   before_request("GET", "data/", [&] { s3.objects.clear(); });
-  EXPECT_THAT(outcome_of(verify_backups(repository, names)), HasSubstr("disappeared"));
+  EXPECT_THAT(outcome_of(verify_backups(repository, names)), HasSubstr("no longer exist"));
 }
 
 TEST_F(RepositoryTest, BackupFailsIfTheStoreDamagesWhatItIsGiven) {
