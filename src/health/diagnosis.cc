@@ -225,6 +225,35 @@ std::vector<NodeCheck> node_checks(const Observer& observer) {
            "none expires within 14 days; no unencrypted traffic leaves a machine"}};
 }
 
+// `paths` can include the marker file of another cluster in the blobs' folder. Deleting that empty file makes
+// the node delete that cluster's blobs, so it gets a finding of its own.
+void add_set_aside_findings(std::uint32_t node_id, const std::vector<std::string>& paths,
+                            std::vector<Finding>& findings) {
+  std::vector<std::string> copies;
+  std::vector<std::string> markers;
+  for (const std::string& path : paths) {
+    (path.starts_with("blobs/of-cluster-") ? markers : copies).push_back(path);
+  }
+  if (!copies.empty()) {
+    findings.push_back(
+        {kCopiesSubject, Health::warning,
+         fmt::format("node {} keeps copies that were set aside and may hold erased content: {}", node_id,
+                     fmt::join(copies, ", ")),
+         "delete them from that node's data folder when you no longer need them"});
+  }
+  if (!markers.empty()) {
+    findings.push_back(
+        {kCopiesSubject, Health::warning,
+         fmt::format("node {} deletes no uploaded files, not even erased ones, because its blobs folder may "
+                     "hold files of another cluster",
+                     node_id),
+         fmt::format(
+             "when you no longer need that cluster's files, delete {} from the node's data folder; the "
+             "node then deletes those files",
+             fmt::join(markers, " and "))});
+  }
+}
+
 }  // namespace
 
 std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is_writable,
@@ -259,12 +288,8 @@ std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is
   }
   findings.push_back(check_versions(nodes));
   for (const NodeObservation& node : nodes) {
-    if (node.report && !node.report->set_aside_copies.empty()) {
-      findings.push_back(
-          {kCopiesSubject, Health::warning,
-           fmt::format("node {} keeps copies that were set aside and may hold erased content: {}", node.id,
-                       fmt::join(node.report->set_aside_copies, ", ")),
-           "delete them from that node's data folder when you no longer need them"});
+    if (node.report) {
+      add_set_aside_findings(node.id, node.report->set_aside_copies, findings);
     }
   }
   return findings;

@@ -110,7 +110,9 @@ class Backup(ProgramTest):
         self.command(BUILD / "parleyd", "--id", 1, "--data", "n1", "--restore", ROOT / "tests/released/format-2.backup")
         cluster.start()
         wait_until(lambda: len(list(marker.parent.glob("of-cluster-*"))) == 2, "the node adds its own marker")
-        self.assertRegex(self.parley("cluster", "doctor", "--data", "n1", code=None), f"may hold erased content: blobs/{marker.name}\n")
+        findings = self.parley("cluster", "doctor", "--data", "n1", code=None)
+        self.assertIn("its blobs folder may hold files of another cluster", findings)
+        self.assertEqual(re.findall(r"blobs/(of-cluster-\w+)", findings), [marker.name])
 
     def test_backup_does_not_replace_a_file_that_appears_while_it_runs(self) -> None:
         cluster = self.cluster(1)
