@@ -344,8 +344,8 @@ std::vector<health::Finding> FileStorage::findings() {
   }
   auto findings =
       diagnose_file_store(view->record, reports, RestoreGuard(access_).is_rehearsal().value_or(false));
-  // An operator may delete the store's objects after an "ok", so that finding must not come from an old
-  // state.
+  // Operators delete the store's objects once this finding is "ok". A node that is still replaying the log
+  // may see a state from before the move, so it must not report "ok".
   if (!has_caught_up && findings.front().health == health::Health::ok) {
     findings.front() = unknown_place_finding("it has not caught up with the cluster since it started");
   }

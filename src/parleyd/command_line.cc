@@ -115,7 +115,8 @@ constexpr Flag kFlags[] = {
     {kRecoveryGroup, "--recover-alone", nullptr,
      "After losing a majority for good: report what is lost, become a single-node cluster, and exit"},
     {kRecoveryGroup, "--force", nullptr,
-     "Let --recover-alone continue although a majority responds, or --restore although files are damaged"},
+     "Let --recover-alone continue although a majority may be running, or --restore although files are "
+     "damaged"},
     {kRecoveryGroup, "--reset", nullptr,
      "Empty the data folder and start as a new node; the data is set aside unless another node has a copy"},
     {kRecoveryGroup, "--set-aside", nullptr,

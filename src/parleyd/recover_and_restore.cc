@@ -183,9 +183,8 @@ int restore(const Options& options) {
     // `parley setup` recognizes this line by its first word.
     fmt::print(
         "Warning: the restored chat lacks {} of its {} file chunks, so some uploaded files cannot be opened. "
-        "Keep "
-        "any old data folders and file store, because they may have the only copies. `parley cluster verify` "
-        "lists the affected files.\n",
+        "Keep any old data folders and file store, because they may have the only copies. `parley cluster "
+        "verify` lists the affected files.\n",
         contents->missing_blobs, contents->blobs);
   }
   fmt::print(

@@ -161,8 +161,9 @@ void add_member_commands(Command& room, const RoomArgsPtr& args) {
 }
 
 void add_update_commands(Command& room, const RoomArgsPtr& args) {
-  const Argument text{
-      .name = "TEXT", .arity = Arity::text, .help = "The new name or topic", .parse = line_into(args->text)};
+  const auto text = [&args](const char* help) {
+    return Argument{.name = "TEXT", .arity = Arity::text, .help = help, .parse = line_into(args->text)};
+  };
   const auto rename =
       update_room_command([](v1::UpdateRoomRequest& request, const RoomArgs& command_args) -> std::string {
         request.set_name(*command_args.text);
@@ -183,9 +184,10 @@ void add_update_commands(Command& room, const RoomArgsPtr& args) {
         request.set_archived(!command_args.undoes);
         return command_args.undoes ? "unarchived" : "archived";
       });
-  add_room_command(room, args, "rename", "Rename a room", " lobby", rename).arguments.push_back(text);
+  add_room_command(room, args, "rename", "Rename a room", " lobby", rename)
+      .arguments.push_back(text("The new name"));
   add_room_command(room, args, "topic", "Set a room's topic", " News for all", topic)
-      .arguments.push_back(text);
+      .arguments.push_back(text("The new topic"));
   add_room_command(room, args, "picture", "Set a room's picture", " logo.png",
                    [](RpcHelper& rpc, const RoomArgs& command_args) {
                      const auto found = rpc.find_room(*command_args.room);

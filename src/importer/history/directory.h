@@ -18,7 +18,7 @@
 
 namespace parley::importer {
 
-// A person's role in the source chat.
+// A person's role in the source chat. `unlisted` is a person whom the export mentions but does not list.
 enum class Role : std::uint8_t { member, admin, guest, unlisted };
 
 class Directory {

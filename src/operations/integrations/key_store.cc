@@ -258,7 +258,8 @@ base::Result<void> KeyStore::repair() {
     }
     return written;
   }
-  // Only the leader does the rest, so that nodes with different settings do not undo each other's writes.
+  // Only the leader does the rest, so that the tasks of nodes with different settings do not keep undoing
+  // each other's writes.
   if (!cluster_.status().is_leader) {
     return {};
   }

@@ -50,7 +50,7 @@ class KeyStore final : public Task {
   // Replaces keys that get() cannot decrypt with new ones, and returns whether it did. Does nothing during a
   // CA rotation, in which the nodes do not all have the same cluster keys.
   [[nodiscard]] base::Result<bool> replace_if_unreadable();
-  // Makes sure that the restore copy can be decrypted with this node's backup key. Call this before a backup
+  // Rewrites the restore copy unless this node's backup key already decrypts it. Call this before a backup
   // copies the state, because the leader may not have updated the restore copy yet, or may lack that key.
   [[nodiscard]] base::Result<void> prepare_for_backup();
 

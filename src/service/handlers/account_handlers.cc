@@ -92,8 +92,8 @@ void create_account(const CreateAccountCall& call) {
   if (!call->request().invitation().empty()) {
     command.invitation = chat::hash_link_code(call->request().invitation());
   }
-  // A lagging node may not know the cluster's state format yet, on which the command's origin and invitation
-  // depend. A linearizable read shows it the current format.
+  // The state format decides whether the command may carry an origin and an invitation. A lagging node may
+  // still have an old format, so use a linearizable read unless the newest format is already usable.
   const bool may_read_stale = !command.invitation && is_format_usable(*call, chat::kNewestStateFormat);
   precheck_command(call, command, may_read_stale, [call, command] {
     hash_password(call, call->request().password(), [call, prepared = command](std::string hash) mutable {

@@ -185,7 +185,7 @@ export class Notifier {
     this.#timer = undefined;
     const due = [...this.#waiting.values()];
     await this.#context.activity.settled();
-    // Choose one message per conversation: the newest activity item, or else the newest message.
+    // Choose one message per conversation: the last queued activity, or else the last queued message.
     const chosen = new Map<bigint, { candidate: Candidate; isActivity: boolean }>();
     for (const candidate of due) {
       if (!this.#waiting.has(candidate.message.id)) continue;

@@ -18,7 +18,7 @@
 
 namespace parley::chat {
 
-// Selects the messages to erase, by one of its two fields.
+// Selects the messages to erase. Set one of the two fields, but not both.
 struct ErasureRule {
   AccountId account;  // Selects the account's messages, and its reactions to other messages.
   // Selects the messages with a lower id than `below.id`, and those sent before `below.unix_ms`.

@@ -54,7 +54,8 @@ export class DirectReplies {
       onLoaded: (loaded, position) => {
         const later = context.feed.since(position);
         this.#replies.value = later.reduce((replies, event) => this.#withEvent(replies, event), loaded);
-        // After a restore, `apply` takes the new cluster's events for late ones until a response is accepted.
+        // After a restore, `apply` skips the new cluster's events as late until a response is accepted. So check
+        // here for a skipped "Mark unread".
         for (const event of later) this.#reloadIfMarkedUnread(event);
       },
     });

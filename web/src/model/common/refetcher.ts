@@ -63,8 +63,8 @@ export class Refetcher<T> {
     return this.request();
   }
 
-  // Returns whether a further page may be added to the loaded data, which requires that the page is not older. If
-  // so, later responses must be at least as new as the page.
+  // Returns false if a further page is older than the loaded data. Otherwise records the page's position, so that
+  // older responses are rejected from now on.
   acceptPage(source: ResponseSource): boolean {
     if (this.#isOlder(source)) return false;
     this.#lastUsed = source;

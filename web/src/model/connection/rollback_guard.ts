@@ -16,7 +16,7 @@ export class RollbackGuard {
   // Starts at `#loadedAt` and advances with each event, but stops at a gap in the events.
   #currentTo = 0n;
   #highestPage = 0n; // The highest position of any page that the list has shown.
-  // The highest position of any such page or confirmed write. It may be ahead of the feed.
+  // The highest position of any shown page or confirmed write. It may be ahead of the feed.
   #highestPosition = 0n;
   readonly #feed: EventHistory;
 

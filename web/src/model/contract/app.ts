@@ -113,7 +113,8 @@ export interface App {
   deleteAccount(password: string): Promise<Outcome>;
   // Searches for users. `typed` is part of a name, or a glob pattern. An empty string finds all users.
   searchPeople(typed: string): PeopleSearch;
-  // Only the views in ui/conversation_part.ts may open a timeline, because its code is downloaded with them.
+  // Call these two methods only from code that is loaded with or after ui/conversation_part.ts. They throw until
+  // that part has been downloaded.
   open(peer: Peer, options?: OpenOptions): Timeline;
   openThread(peer: Peer, threadId: bigint, options?: OpenOptions): ThreadTimeline;
   integrations(): Promise<Outcome<Integrations>>; // Downloads the code for push, bots and hooks if necessary.

@@ -69,7 +69,8 @@ export interface Files {
   // How many bytes of an unsent message's files have been uploaded. Reactive: reads a signal.
   sentBytes(messageKey: string): number;
   hasStaged(): boolean; // Whether any draft has attached files, which would be lost if the tab closed.
-  // Fetches a download URL that points to a node that has just responded.
+  // Requests a download URL. It points to the node that has just responded, so that the download is unlikely to
+  // go to a failed node.
   fetchUrl(id: bigint): Promise<Outcome<string>>;
   // Returns the link from an earlier `fetchUrl` call, pointed at the current node, unless it has expired or
   // belongs to an earlier session. Reactive: reads a signal.

@@ -87,7 +87,8 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
   override apply(event: WatchResponse): void {
     super.apply(event);
     this.#guard.recordEvent(event);
-    // A late event could bring back an earlier text. A preview's state has no position to compare the event with.
+    // Skip a late event, which could bring back an earlier text. A preview has no log position, so every event
+    // is applied to it.
     if (this.isPreview || !this.#guard.isLate(event)) this.#applyToFirstMessage(event);
     if (this.#mayChangeFollowing(event)) void this.#refetcher.request(event.position);
   }
