@@ -215,6 +215,12 @@ UntypedOutcome Client::Impl::write(Message& request, Message& response, const Ca
     if (!failure) {
       return {};
     }
+    // A wrong password ends a login even if an earlier attempt's outcome is unknown. That attempt had the
+    // same password, and each further attempt would count towards the login rate limit.
+    if (request.GetDescriptor() == v1::LogInRequest::descriptor() &&
+        failure->error.reason == "WRONG_NAME_OR_PASSWORD") {
+      return Refused{failure->error};
+    }
     // REQUEST_ID_REUSED normally proves that this request was never executed. CreateAccount is the exception:
     // repeating it with a different password gives the same error, although the account was created.
     const bool is_id_reused = request.GetDescriptor() != v1::CreateAccountRequest::descriptor() &&

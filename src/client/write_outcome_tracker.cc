@@ -80,7 +80,9 @@ RetryDecision WriteOutcomeTracker::on_error(const AttemptError& attempt) {
     id_was_changed_ = true;
     return RetryDecision::retry_with_new_id;
   }
-  if (error.is_final()) {
+  // A wrong password leaves no stored result, so a retry could not settle an unknown outcome. It would only
+  // count towards the login rate limit again.
+  if (error.is_final() || error.reason == "WRONG_PASSWORD") {
     return RetryDecision::stop;
   }
   if (is_retryable(attempt)) {

@@ -114,6 +114,25 @@ TEST(Client, WriteThatMustNotBeRepeatedIsRetriedOnlyAfterARefusal) {
   EXPECT_THAT(losing.ids(), SizeIs(1));
 }
 
+// Every repetition would count as a failed login, so one mistyped password could lock the user out.
+TEST(Client, DoesNotRepeatAWrongPasswordAfterALostResponse) {
+  std::atomic<int> attempts = 0;
+  Script script;
+  script.log_in = [&attempts](grpc::ServerContext&, const v1::LogInRequest&, v1::LogInResponse&) {
+    v1::ErrorInfo info;
+    info.set_outcome(v1::OUTCOME_REFUSED);
+    info.set_reason("WRONG_NAME_OR_PASSWORD");
+    return ++attempts == 1 ? grpc::Status(grpc::StatusCode::UNAVAILABLE, "reply lost")
+                           : error_status(grpc::StatusCode::UNAUTHENTICATED, "Wrong name or password.", info);
+  };
+  const ScriptedServer server(std::move(script));
+  Client client(options_for({server.address()}));
+  const auto outcome = client.log_in({});
+  EXPECT_EQ(attempts.load(), 2);
+  ASSERT_TRUE(std::holds_alternative<Refused>(outcome));
+  EXPECT_EQ(std::get<Refused>(outcome).error.reason, "WRONG_NAME_OR_PASSWORD");
+}
+
 TEST(Client, FailsOverToLiveServer) {
   FakeSendHandler sends(0, grpc::Status::OK);
   const ScriptedServer live_server(sends.script());

@@ -54,6 +54,15 @@ TEST(WriteOutcomeTracker, StopsAtNonRetryableRefusal) {
   EXPECT_EQ(write.error().code, Code::not_found);
 }
 
+TEST(WriteOutcomeTracker, WrongPasswordIsNotRepeatedEvenIfTheOutcomeIsUnknown) {
+  AttemptError wrong_password = refused(Code::unauthenticated);
+  wrong_password.error.reason = "WRONG_PASSWORD";
+  WriteOutcomeTracker write(false, kIdTime_ms);
+  EXPECT_EQ(write.on_error(lost_reply()), RetryDecision::retry);
+  EXPECT_EQ(write.on_error(wrong_password), RetryDecision::stop);
+  EXPECT_TRUE(write.is_unknown());
+}
+
 TEST(WriteOutcomeTracker, ReusedRequestIdResolvesUnknownOutcome) {
   WriteOutcomeTracker write(true, std::nullopt);
   EXPECT_EQ(write.on_error(lost_reply()), RetryDecision::retry);

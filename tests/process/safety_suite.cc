@@ -177,8 +177,13 @@ TEST(SafetySuite, J04_OnlyOneConcurrentPasswordChangeSucceeds) {
       v1::LogInRequest log_in;
       log_in.set_name(name);
       log_in.set_password(fmt::format("password of racer {}", racer));
-      EXPECT_EQ(std::holds_alternative<client::Done<v1::LogInResponse>>(any_node->log_in(log_in)) ? 1 : 0,
-                done[static_cast<std::size_t>(racer)]);
+      const auto outcome = any_node->log_in(log_in);
+      const auto* const refused = std::get_if<client::Refused>(&outcome);
+      const auto* const unknown = std::get_if<client::Unknown>(&outcome);
+      EXPECT_EQ(refused == nullptr && unknown == nullptr ? 1 : 0, done[static_cast<std::size_t>(racer)])
+          << "round " << round << ", racer " << racer << ": "
+          << (refused != nullptr ? refused->error.message : "")
+          << (unknown != nullptr ? "unknown outcome: " + unknown->error.message : "");
     }
   }
 }

@@ -48,18 +48,19 @@ test('admin rights do not carry over to the next user who logs in', async () => 
   expect(access.admin.value).toBeUndefined();
 });
 
-test('a login rate limit stops the retries, even after an attempt without a response', async () => {
+test.each([
+  { code: Code.ResourceExhausted, reason: 'TOO_MANY_GUESSES' },
+  { code: Code.Unauthenticated, reason: 'WRONG_PASSWORD' },
+])('a write with an unknown outcome is not retried after $reason', async ({ code, reason }) => {
   let calls = 0;
   const caller = callerOf((router) =>
     router.rpc(AccountService.method.changePassword, () => {
-      throw ++calls === 1
-        ? new TypeError('fetch failed')
-        : refusal(Code.ResourceExhausted, 'TOO_MANY_GUESSES', { field: 'password' });
+      throw ++calls === 1 ? new TypeError('fetch failed') : refusal(code, reason, { field: 'password' });
     }),
   );
   await expect(
     caller.write(AccountService.method.changePassword, (requestId) => ({ requestId })),
-  ).rejects.toMatchObject({ reason: 'TOO_MANY_GUESSES' });
+  ).rejects.toMatchObject({ reason });
   expect(calls).toBe(2);
 });
 

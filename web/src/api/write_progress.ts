@@ -42,9 +42,9 @@ export class WriteProgress {
       return 'again_with_new_id';
     }
     if (isFinal(error)) return 'stop';
-    // After too many failed logins, do not retry automatically. The user decides when to try a password
-    // again.
-    if (error.info?.reason === 'TOO_MANY_GUESSES') return 'stop';
+    // The user decides when to try a password again. Automatic retries of a wrong password would count towards
+    // the login rate limit, and could lock the user out.
+    if (error.info?.reason === 'WRONG_PASSWORD' || error.info?.reason === 'TOO_MANY_GUESSES') return 'stop';
     if (isRetryable(error)) return 'again';
     return this.isUnknown ? 'again' : 'stop';
   }
