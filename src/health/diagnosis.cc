@@ -248,8 +248,8 @@ void add_set_aside_findings(std::uint32_t node_id, const std::vector<std::string
                      "hold files of another cluster",
                      node_id),
          fmt::format(
-             "when you no longer need that cluster's files, delete {} from the node's data folder; the "
-             "node then deletes those files",
+             "save any of that cluster's files that you still need, and then delete {} from the node's data "
+             "folder; the node then deletes all files that this chat does not use",
              fmt::join(markers, " and "))});
   }
 }

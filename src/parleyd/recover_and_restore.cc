@@ -86,8 +86,9 @@ bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
     fmt::print(
         stderr,
         "--recover-alone: this command cannot check whether the other nodes are running, because this "
-        "node's state, which holds their addresses, is missing or damaged. Recover another node if you "
-        "can. Otherwise make sure that the other nodes are stopped, and add --force.\nNothing was "
+        "node's state, which holds their addresses, is missing or damaged. If the cluster still "
+        "works, start this node without --recover-alone, and it rejoins the others. If the majority is lost, "
+        "recover a node that has its state, or stop the other nodes and add --force.\nNothing was "
         "changed.\n");
     return false;
   }
@@ -98,8 +99,9 @@ bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
       std::ranges::count(probe->others, MemberState::unidentified, &ProbedMember::state) > 0) {
     fmt::print(stderr,
                "--recover-alone: enough nodes respond to form a majority, so a recovery could split the chat "
-               "in two. Some of them could not be asked whether they still have their data. If they have "
-               "lost it, stop them or add --force.\nNothing was changed.\n");
+               "in two. This command cannot tell whether they still have their data. If they do, start "
+               "this node without --recover-alone, and it rejoins them. If they have lost their data, stop "
+               "them or add --force.\nNothing was changed.\n");
     return false;
   }
   fmt::print(stderr,
@@ -182,9 +184,9 @@ int restore(const Options& options) {
   if (contents->missing_blobs > 0) {
     // `parley setup` recognizes this line by its first word.
     fmt::print(
-        "Warning: the restored chat lacks {} of its {} file chunks, so some uploaded files cannot be opened. "
-        "Keep any old data folders and file store, because they may have the only copies. `parley cluster "
-        "verify` lists the affected files.\n",
+        "Warning: the backup lacks {} of its {} file chunks, so some uploaded files may be lost. Keep any "
+        "old data folders and file store, because they may have the only copies. `parley cluster verify` "
+        "lists the affected files.\n",
         contents->missing_blobs, contents->blobs);
   }
   fmt::print(

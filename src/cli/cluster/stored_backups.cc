@@ -156,7 +156,8 @@ ExitCode report_verification(const CliContext& context, const Repository& reposi
           : fmt::format("{} of {} backups are damaged or incomplete", bad_backups, problems.size());
   if (is_repair_requested || bad_backups == 0) {
     message +=
-        "; the next backup replaces the damaged objects that the chat still has (parley cluster backups now)";
+        "; the next backup of the affected chat replaces the damaged objects that it still has (parley "
+        "cluster backups now)";
   }
   return context.fail(base::refused(base::Code::data_loss, "BAD_BACKUP", message));
 }

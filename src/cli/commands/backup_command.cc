@@ -36,9 +36,9 @@ ExitCode report_backup(const CliContext& context, const std::string& file, const
   if (contents.missing_blobs > 0) {
     return context.fail(base::refused(
         base::Code::data_loss, "FILES_LACKING",
-        fmt::format("{} can be restored and contains all messages, but some "
-                    "files are missing because no reachable node had them: {}; if the cluster keeps files in "
-                    "a file store, check it with `parley cluster file-store` and repeat the backup",
+        fmt::format("{} ({}) can be restored and contains all messages, but it lacks some uploaded files "
+                    "because no reachable node had them; run `parley cluster verify`, or `parley cluster "
+                    "file-store` if the cluster has a file store, and repeat the backup",
                     file, backup::describe(contents))));
   }
   print(context.json()
