@@ -52,8 +52,8 @@ class CaRotation final : public Task {
   CaRotation(ClusterAccess& cluster, CaRotationSettings settings);
 
   // These implement StartCaRotation and GetCaRotation. Both fail with NO_TLS if the node has no CA. start()
-  // joins a rotation that is in progress. Either way, the rotation ends with a CA whose key is unknown to
-  // every node that was removed before the call.
+  // begins a rotation, or joins the one that is in progress. In both cases, the rotation ends with a CA whose
+  // key is unknown to every node that was removed before the call.
   [[nodiscard]] base::Result<RotationStatus> start();
   [[nodiscard]] base::Result<RotationStatus> status(node::ReadMode mode = node::ReadMode::linearizable) const;
 
