@@ -46,7 +46,9 @@ all_stages=(
 
 # run_ctest PRESET [ARGUMENT…]: runs CTest. The number of parallel tests is the number of cores plus one, because the
 # tests wait for about a third of their time.
-run_ctest() { ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j $((CPU_COUNT + 1)) "${@:2}"; }
+run_ctest() {
+  ctest --test-dir "build/$1" --output-on-failure --no-label-summary --no-tests=error -j $((CPU_COUNT + 1)) "${@:2}"
+}
 
 # Like run_ctest, but skips the GoogleTest cases whose full names (Suite.Case) begin with "Long". test_long_cases runs
 # those.
