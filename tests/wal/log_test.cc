@@ -91,7 +91,8 @@ TEST_F(LogOnDisk, CannotBeOpenedWhileAnotherMachineHoldsTheLock) {
 
 TEST_F(LogOnDisk, IsPrivateToItsOwnerAndCannotBeOpenedTwice) {
   ::umask(0);
-  const auto opened = open();
+  // A background thread would rename its temporary file while this test lists the folder.
+  const auto opened = open({.seed = 4, .preallocates_in_thread = false});
   struct ::stat file_status{};
   ASSERT_EQ(::stat(folder().c_str(), &file_status), 0);
   EXPECT_EQ(file_status.st_mode & 0777, 0700);
