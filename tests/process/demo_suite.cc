@@ -9,7 +9,6 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -18,6 +17,7 @@
 #include "tests/cli/tmux.h"
 #include "tests/process/support/cluster.h"
 #include "tests/process/support/process.h"
+#include "tests/support/read_file_or_empty.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {
@@ -38,8 +38,7 @@ class DemoSuite : public ::testing::Test {
     std::vector<std::string> commands;
     std::error_code error;
     for (const auto& process : std::filesystem::directory_iterator("/proc", error)) {
-      std::ifstream file(process.path() / "cmdline");
-      const std::string command{std::istreambuf_iterator<char>(file), {}};
+      const std::string command = read_file_or_empty(process.path() / "cmdline");
       if (command.contains(folder()) && command.contains("parleyd")) {
         commands.push_back(command);
       }
