@@ -95,6 +95,28 @@ TEST_F(MattermostTest, ReferencesAreConvertedOutsideCode) {
   EXPECT_EQ(reported(Reason::control_characters), Subjects({{"#Town", 1}}));
 }
 
+TEST_F(MattermostTest, MentionAfterPunctuationGetsTheNewName) {
+  ASSERT_EQ(read_records(post(R"("create_at": 1, "message": "cc:@a-name-of-more-than-32-characters")")), "");
+  EXPECT_EQ(transcript(), Texts{"ann: cc:@a-name-of-more-than-32-character"});
+}
+
+TEST_F(MattermostTest, ReferenceToAPrivateChannelDoesNotRevealItsDisplayName) {
+  ASSERT_EQ(read_records(R"({"type": "channel", "channel":
+                              {"team": "red", "name": "x", "display_name": "Merger", "type": "P"}})" +
+                         post(R"("create_at": 1, "message": "see ~x")")),
+            "");
+  EXPECT_EQ(transcript(), Texts{"ann: see ~x"});
+}
+
+TEST_F(MattermostTest, PostOfAWebhookBelongsToABotAndKeepsTheKeyOfTheWebhooksCreator) {
+  ASSERT_EQ(read_records(post(R"("create_at": 1, "message": "a",
+                                 "props": {"from_webhook": "true", "override_username": "jenkins"})") +
+                         post(R"("create_at": 2, "message": "b", "props": {"from_webhook": "true"})")),
+            "");
+  EXPECT_EQ(transcript(), Texts({"jenkins-bot: a", "webhook-bot: b"}));
+  EXPECT_EQ(messages_.at(0).key, "1:ann");
+}
+
 TEST_F(MattermostTest, DirectConversationIsIdentifiedByItsSetOfPeople) {
   ASSERT_EQ(read_records(R"(
       {"type": "direct_channel", "direct_channel": {"participants": [{"username": "ann"}, {"username": "bo"}]}}

@@ -165,6 +165,41 @@ TEST_F(Writer, PrivateHistoryReachesOnlyTheMembersInItsOwnExport) {
   EXPECT_EQ(reported(Reason::members_not_added), (Subjects{{"ann in #hr", 1}}));
 }
 
+TEST_F(Writer, OlderExportAddsNobodyToAPrivateArchiveWithLaterMessages) {
+  files["groups.json"] = R"([{"id": "G1", "name": "hr", "members": ["U1"]}])";
+  set_posts("hr", {slack_post(1)});
+  ASSERT_EQ(run(), "");
+  const FileContents older = files;
+  files["groups.json"] = R"([{"id": "G1", "name": "hr", "members": ["U2"]}])";
+  set_posts("hr", {slack_post(1), slack_post(2)});
+  ASSERT_EQ(run(), "");
+  files = older;
+  ASSERT_EQ(run(), "");
+  EXPECT_TRUE(room("hr (history)").id.is_none());
+  EXPECT_EQ(reported(Reason::members_not_added), (Subjects{{"ann in #hr", 1}}));
+}
+
+TEST_F(Writer, HiddenPastStaysHiddenIfTheSourceHasErasedItSinceAnEarlierImport) {
+  const auto import_room = [this](const std::string& members, const std::vector<int>& message_ids) {
+    files = {
+        {"parley-export.json", R"({"version": 1, "people": 2, "conversations": 1})"},
+        {"people.jsonl", R"({"id": "1", "name": "ann", "status": "active"}
+                                 {"id": "2", "name": "bob", "status": "active"})"},
+        {"conversations.jsonl",
+         R"({"id": "3", "kind": "public", "name": "hr", "hidesPast": true, "members": [)" + members + "]}"}};
+    for (const int id : message_ids) {
+      files["messages.jsonl"] += fmt::format(R"({{"id": "{0}", "conversationId": "3", "authorId": "2", )"
+                                             R"("text": "m{0}", "sentAt": "2026-01-31T09:30:00.000Z"}})"
+                                             "\n",
+                                             id);
+    }
+    return run();
+  };
+  ASSERT_EQ(import_room(R"({"personId": "2"})", {10, 20}), "");
+  ASSERT_EQ(import_room(R"({"personId": "2"}, {"personId": "1", "visibleAfter": "50"})", {60}), "");
+  EXPECT_EQ(texts("hr"), Texts{"m60"});
+}
+
 TEST_F(Writer, PrivateRoomThatEveryoneHasLeftIsNotRevived) {
   files["groups.json"] = R"([{"id": "G1", "name": "hr", "members": ["U1"]}])";
   ASSERT_EQ(run(), "");
@@ -230,6 +265,19 @@ TEST_F(Writer, DeletedAccountIsNotCreatedAgainAndReceivesNothing) {
   EXPECT_FALSE(harness.read().account("bob"));
   EXPECT_EQ(counts.messages, 1U);
   EXPECT_EQ(reported(Reason::deleted_recipient), (Subjects{{"ann + bob", 1}}));
+}
+
+TEST_F(Writer, UserWhoseAccountWasDeletedCannotBeLinkedToANewAccountOfTheSameName) {
+  ASSERT_EQ(run(), "");
+  ASSERT_EQ(harness.delete_account(bob).verdict, chat::Verdict::done);
+  bob = harness.create_account("bob");
+  History history;
+  Accounts accounts(destination, "test", links);
+  ASSERT_TRUE(accounts.attach_to(history.directory()));
+  ASSERT_TRUE(read_export(memory_archive(files), history));
+  const Status checked = accounts.check_links();
+  ASSERT_FALSE(checked);
+  EXPECT_THAT(checked.error(), HasSubstr("an account that has since been deleted"));
 }
 
 TEST_F(Writer, LaterExportBringsNoErasedPersonOrDeletedRoomBack) {

@@ -163,8 +163,8 @@ class ImportRun {
     const std::string& admin = options_.admin_command;
     if (history_.report().findings().contains(importer::Reason::history_archived)) {
       steps.emplace_back(
-          "The members of an archive were not added to the existing room with the same name. They can join "
-          "that room, or a member can add them.");
+          "Some history went into archives. If an archive's members are missing from the existing room with "
+          "the same name, they can join that room, or a member can add them.");
     }
     if (node_->is_registration_open().value_or(false)) {
       steps.push_back(fmt::format(

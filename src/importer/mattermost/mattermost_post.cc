@@ -18,13 +18,16 @@
 namespace parley::importer {
 namespace {
 
-// Returns Parley's form of "@user" or "~channel". A reference to something unknown is returned unchanged.
-std::string convert_reference(std::string_view reference, const std::string& team,
+// Returns Parley's form of "@user" or "~channel". A reference to something unknown is returned unchanged. So
+// is a reference to another private channel, because only its members may learn its display name.
+std::string convert_reference(std::string_view reference, const PostContext& context,
                               const Directory& directory) {
   const std::string name = chat::fold_name(reference.substr(1));
   if (reference.starts_with('~')) {
-    const ConversationId room = directory.find_conversation(mattermost_channel_key(team, name));
-    return room.is_none() ? std::string(reference) : directory.title(room);
+    const ConversationId room = directory.find_conversation(mattermost_channel_key(context.team, name));
+    const bool is_visible = room == context.conversation ||
+                            (!room.is_none() && directory.at(room).kind == ConversationKind::public_room);
+    return is_visible ? directory.title(room) : std::string(reference);
   }
   if (name == "channel") {
     return "@all";
@@ -33,8 +36,16 @@ std::string convert_reference(std::string_view reference, const std::string& tea
   return person.is_none() || name.empty() ? std::string(reference) : "@" + directory.at(person).name;
 }
 
+// Returns true if the `sign` "@" or "~" can begin a reference after the character `previous`. The rules leave
+// email addresses, URLs and ~~strikethrough~~ alone. The rule for "@" is that of chat::find_mentions().
+bool begins_reference(char previous, char sign) {
+  return sign == '@' ? !webhooks::is_name_character(previous) && previous != '/'
+                     : webhooks::is_one_of(previous, " \t\n(*,\"");
+}
+
 // Converts the references in text that contains no code.
-std::string convert_references(std::string_view text, const std::string& team, const Directory& directory) {
+std::string convert_references(std::string_view text, const PostContext& context,
+                               const Directory& directory) {
   std::string converted;
   for (std::size_t at = text.find_first_of("@~"); at != std::string_view::npos;
        at = text.find_first_of("@~")) {
@@ -44,9 +55,8 @@ std::string convert_references(std::string_view text, const std::string& team, c
                                std::find_if_not(text.begin() + 1, text.end(), webhooks::is_name_character));
     reference = reference.substr(0, reference.find_last_not_of('.') + 1);  // A final "." ends the sentence.
     text.remove_prefix(reference.size());
-    // This condition leaves email addresses, URLs and ~~strikethrough~~ alone.
-    const bool starts_word = converted.empty() || webhooks::is_one_of(converted.back(), " \t\n(*,\"");
-    converted += starts_word ? convert_reference(reference, team, directory) : reference;
+    const bool is_reference = converted.empty() || begins_reference(converted.back(), reference.front());
+    converted += is_reference ? convert_reference(reference, context, directory) : reference;
   }
   return converted.append(text);
 }
@@ -58,7 +68,7 @@ std::string mattermost_text_of(const Json& post, const PostContext& context, His
   }
   webhooks::MarkdownWriter writer(kUnlimitedTextBytes);
   writer.add_markdown(webhooks::convert_outside_code(text, [&](std::string_view prose) {
-    return convert_references(webhooks::replace_shortcodes(prose), context.team, history.directory());
+    return convert_references(webhooks::replace_shortcodes(prose), context, history.directory());
   }));
   writer.end_paragraph();
   writer.add_markdown(
@@ -130,6 +140,19 @@ std::int64_t time_member_us(const Json& post, const char* name) {
   return unix_ms < kEndOfUnixTime_s * 1'000 ? unix_ms * 1'000 : 0;
 }
 
+// Mattermost stores the post of a webhook or of a slash command under the user who set it up or ran it. In a
+// channel, such a post is attributed to a bot instead. A direct conversation has no place for a third author.
+PersonId author_of_post(const Json& post, const PostContext& context, Directory& directory) {
+  const PersonId user = directory.find_or_add_person(text_member(post, "user"));
+  const Json& props = member(post, "props");
+  if (text_member(props, "from_webhook") != "true" || directory.at(user).is_bot ||
+      !directory.at(context.conversation).is_room()) {
+    return user;
+  }
+  const std::string name = first_of({text_member(props, "override_username"), "webhook"});
+  return directory.add_person({.key = "webhook:" + name, .name = name, .is_bot = true}, Role::unlisted);
+}
+
 struct AddedPost {
   std::string key;
   std::int64_t sent_at_unix_us = 0;
@@ -161,7 +184,7 @@ Result<AddedPost> add_post(const Json& post, const AddedPost& thread, const Post
   }
   Message message{.conversation = context.conversation,
                   .key = key,
-                  .author = history.directory().find_or_add_person(user),
+                  .author = author_of_post(post, context, history.directory()),
                   .sent_at_unix_us = std::max(sent_at_unix_us, thread.sent_at_unix_us),
                   .edited_at_unix_us = time_member_us(post, "edit_at"),
                   .text = mattermost_text_of(post, context, history),

@@ -43,16 +43,17 @@ std::optional<std::string> Accounts::find_account(const Person& person, Role rol
     lookup_status_ = std::unexpected(item.error());
     return std::nullopt;
   }
-  // An author whom the export does not list can have the same name as a listed person, who is added earlier.
-  // A link therefore applies only to the first person with its name.
   const std::string name = chat::fold_name(person.name);
   if (item->id != 0) {
     imported_.emplace(person.key, *item);
-    matched_names_.emplace(name, item->account_name);
+    matched_.emplace(name, MatchedAccount{chat::AccountId(item->id), item->account_name});
     return item->account_name;
   }
-  if (const auto link = links_.find(name); link != links_.end() && existing_.contains(link->second) &&
-                                           matched_names_.emplace(name, link->second).second) {
+  // An author whom the export does not list can have the same name as a listed person, who is added earlier.
+  // A link therefore applies only to the first person with its name.
+  if (const auto link = links_.find(name);
+      link != links_.end() && existing_.contains(link->second) && !matched_.contains(name)) {
+    matched_.emplace(name, MatchedAccount{existing_.at(link->second).id, link->second});
     linked_.emplace(person.key, existing_.at(link->second).id);
     return link->second;
   }
@@ -64,18 +65,20 @@ std::optional<std::string> Accounts::find_account(const Person& person, Role rol
 
 Status Accounts::check_links() const {
   for (const auto& [name, account] : links_) {
-    const auto matched = matched_names_.find(name);
+    const auto matched = matched_.find(name);
     if (!existing_.contains(account)) {
       return std::unexpected(fmt::format(
           "cannot link the export's user {}, because this chat has no account named {}", name, account));
     }
-    if (matched == matched_names_.end()) {
+    if (matched == matched_.end()) {
       return std::unexpected(
           fmt::format("cannot link {}, because the export has no user with that name", name));
     }
-    if (matched->second != account) {
-      return std::unexpected(fmt::format(
-          "cannot link {}, because an earlier import gave that user the account {}", name, matched->second));
+    if (matched->second.id != existing_.at(account).id) {
+      return std::unexpected(fmt::format("cannot link {}, because an earlier import gave that user {}", name,
+                                         matched->second.name == account
+                                             ? "an account that has since been deleted"
+                                             : "the account " + matched->second.name));
     }
   }
   return {};
@@ -84,8 +87,8 @@ Status Accounts::check_links() const {
 std::vector<std::string> Accounts::ambiguous_names() const {
   // An account that belongs to another person of the export cannot be this person's account.
   std::set<std::string> matched_accounts;
-  for (const auto& [name, account] : matched_names_) {
-    matched_accounts.insert(account);
+  for (const auto& [name, account] : matched_) {
+    matched_accounts.insert(account.name);
   }
   std::vector<std::string> names = taken_names_;
   std::erase_if(

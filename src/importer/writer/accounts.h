@@ -54,6 +54,11 @@ class Accounts {
   [[nodiscard]] const std::string& source() const { return source_; }
 
  private:
+  struct MatchedAccount {
+    chat::AccountId id;
+    std::string name;
+  };
+
   std::optional<std::string> find_account(const Person& person, Role role);
   [[nodiscard]] std::string import_key(const Person& person) const;
   [[nodiscard]] Result<chat::AccountId> write_person(const Person& person, Counts& counts, Report& report);
@@ -65,8 +70,8 @@ class Accounts {
   std::map<std::string, ExistingAccount> existing_;     // By account name.
   std::map<std::string, chat::ImportedItem> imported_;  // The people of earlier imports, by Person::key.
   std::map<std::string, chat::AccountId> linked_;       // The people whom this import links, by Person::key.
-  // Maps a user name in the export to the name of that person's existing account.
-  std::map<std::string, std::string> matched_names_;
+  // Maps a user name in the export to that person's account, which may since have been deleted.
+  std::map<std::string, MatchedAccount> matched_;
   // The user names of the people who have no account yet, but whose name an existing account has.
   std::vector<std::string> taken_names_;
   std::vector<chat::AccountId> ids_;

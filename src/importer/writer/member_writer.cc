@@ -4,10 +4,17 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 
 #include "base/limits.h"
 
 namespace parley::importer {
+namespace {
+
+// As ImportedMember::visible_after, this hides all messages that the room has when the member is added.
+constexpr chat::MessageId kAllExistingMessages{std::numeric_limits<std::int64_t>::max()};
+
+}  // namespace
 
 MemberWriter::MemberWriter(const WriterContext& context, const Placement& placement,
                            ConversationId conversation)
@@ -16,13 +23,15 @@ MemberWriter::MemberWriter(const WriterContext& context, const Placement& placem
       conversation_(context.directory.at(conversation)),
       title_(context.directory.title(conversation)) {
   for (const auto& [person, sequence] : conversation_.visible_after) {
-    last_keys_.try_emplace(sequence);
+    first_visible_keys_.try_emplace(sequence);
   }
 }
 
 void MemberWriter::observe(const Message& message) {
-  if (const auto range = last_keys_.lower_bound(message.sequence); range != last_keys_.end()) {
-    range->second = message.key;
+  newest_message_unix_ms_ = std::max(newest_message_unix_ms_, message.sent_at_unix_us / 1'000);
+  for (auto bound = std::make_reverse_iterator(first_visible_keys_.lower_bound(message.sequence));
+       bound != first_visible_keys_.rend() && bound->second.empty(); ++bound) {
+    bound->second = message.key;
   }
 }
 
@@ -39,13 +48,14 @@ Status MemberWriter::write(const Placement::Part& part) {
   if (!people) {
     return std::unexpected(people.error());
   }
-  // If a room is private or hides its past, add people only while its import is unfinished. Afterwards, the
-  // room may hold messages that were written in this chat or that came from a newer export, and these people
-  // may never have had access to them. An import is unfinished while the room is locked. It also counts as
-  // unfinished if it added no members and the room is not in use.
+  // If a room is private or hides its past, it must not get people who may never have had access to some of
+  // its messages. Such messages may have come from a newer export, or may have been written in this chat
+  // after the import. An import is unfinished while the room is locked. It also counts as unfinished if it
+  // added none of these members and the room is not in use.
+  const bool has_newer_messages = part.target.newest_message_unix_ms > newest_message_unix_ms_;
   const bool is_unfinished =
       part.target.is_locked || (!part.target.is_in_use && people->size() == current.size());
-  if (!is_unfinished && (!part.target.is_public || part.target.hides_past)) {
+  if ((has_newer_messages || !is_unfinished) && (!part.target.is_public || part.target.hides_past)) {
     for (const PersonId person : *people) {
       context_.report.add(Reason::members_not_added,
                           fmt::format("{} in {}", context_.directory.at(person).name, title_));
@@ -85,28 +95,28 @@ Result<std::vector<PersonId>> MemberWriter::not_yet_added(const std::vector<Pers
   return people;
 }
 
-Result<chat::MessageId> MemberWriter::last_hidden_message(PersonId person) {
+// The result is derived from the first visible message, because the room can hold hidden messages that an
+// earlier import brought, and that the source chat has erased since.
+Result<chat::MessageId> MemberWriter::hidden_up_to(PersonId person) {
   const auto bound = conversation_.visible_after.find(person);
   if (bound == conversation_.visible_after.end()) {
     return chat::MessageId();
   }
-  const auto range = std::find_if(std::make_reverse_iterator(last_keys_.upper_bound(bound->second)),
-                                  last_keys_.rend(), [](const auto& entry) { return !entry.second.empty(); });
-  if (range == last_keys_.rend()) {
-    return chat::MessageId();
+  const std::string& key = first_visible_keys_.at(bound->second);
+  if (key.empty()) {
+    return kAllExistingMessages;
   }
-  const auto item =
-      context_.destination.look_up_one(placement_.message_scope(), to_import_key(range->second));
+  const auto item = context_.destination.look_up_one(placement_.message_scope(), to_import_key(key));
   if (!item) {
     return std::unexpected(item.error());
   }
-  return chat::MessageId(item->id);
+  return item->id == 0 ? kAllExistingMessages : chat::MessageId(item->id - 1);
 }
 
 Status MemberWriter::add(chat::RoomId room, std::span<const PersonId> people) {
   chat::ImportMembers command{.room = room};
   for (const PersonId person : people) {
-    const auto visible_after = last_hidden_message(person);
+    const auto visible_after = hidden_up_to(person);
     if (!visible_after) {
       return std::unexpected(visible_after.error());
     }

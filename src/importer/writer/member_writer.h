@@ -17,8 +17,8 @@ class MemberWriter {
  public:
   MemberWriter(const WriterContext& context, const Placement& placement, ConversationId conversation);
 
-  // Call this for each message, in order. In a room that hides its past, these calls find the last message
-  // that each member must not see.
+  // Call this for each message, in order. In a room that hides its past, these calls find the first message
+  // that each member may see.
   void observe(const Message& message);
   [[nodiscard]] Status write(const Placement::Part& part);
 
@@ -26,16 +26,18 @@ class MemberWriter {
   // Returns the candidates whom no import has added to the room yet, owners first.
   [[nodiscard]] Result<std::vector<PersonId>> not_yet_added(const std::vector<PersonId>& candidates,
                                                             chat::RoomId room);
-  [[nodiscard]] Result<chat::MessageId> last_hidden_message(PersonId person);
+  // Returns the id up to which the room's messages must be hidden from the person.
+  [[nodiscard]] Result<chat::MessageId> hidden_up_to(PersonId person);
   [[nodiscard]] Status add(chat::RoomId room, std::span<const PersonId> people);
 
   const WriterContext& context_;
   const Placement& placement_;
   const Conversation& conversation_;
   std::string title_;
-  // The values of Conversation::visible_after divide the messages into ranges. For the end of each range,
-  // this map holds the key of the range's last message, or an empty string if the range has no messages.
-  std::map<std::int64_t, std::string> last_keys_;
+  std::int64_t newest_message_unix_ms_ = 0;  // Among the conversation's messages in this export.
+  // For each value of Conversation::visible_after, the key of the first message after that value, or an empty
+  // string if the export has no such message.
+  std::map<std::int64_t, std::string> first_visible_keys_;
 };
 
 }  // namespace parley::importer
