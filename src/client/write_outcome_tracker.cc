@@ -81,8 +81,9 @@ RetryDecision WriteOutcomeTracker::on_error(const AttemptError& attempt) {
     return RetryDecision::retry_with_new_id;
   }
   // A wrong password leaves no stored result, so a retry could not settle an unknown outcome. It would only
-  // count towards the login rate limit again.
-  if (error.is_final() || error.reason == "WRONG_PASSWORD") {
+  // count towards the login rate limit again. A repeated CreateAccount reports a wrong password as
+  // REQUEST_ID_REUSED.
+  if (error.is_final() || error.reason == "WRONG_PASSWORD" || error.reason == "REQUEST_ID_REUSED") {
     return RetryDecision::stop;
   }
   if (is_retryable(attempt)) {

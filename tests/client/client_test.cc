@@ -133,6 +133,25 @@ TEST(Client, DoesNotRepeatAWrongPasswordAfterALostResponse) {
   EXPECT_EQ(std::get<Refused>(outcome).error.reason, "WRONG_NAME_OR_PASSWORD");
 }
 
+TEST(Client, DoesNotRepeatARegistrationWhosePasswordDiffersFromTheFirstAttempt) {
+  std::atomic<int> attempts = 0;
+  Script script;
+  script.create_account = [&attempts](grpc::ServerContext&, const v1::CreateAccountRequest&,
+                                      v1::CreateAccountResponse&) {
+    ++attempts;
+    v1::ErrorInfo info;
+    info.set_outcome(v1::OUTCOME_REFUSED);
+    info.set_reason("REQUEST_ID_REUSED");
+    return error_status(grpc::StatusCode::INVALID_ARGUMENT, "This request_id was used.", info);
+  };
+  const ScriptedServer server(std::move(script));
+  Client client(options_for({server.address()}));
+  CallOptions call;
+  call.previously_unknown = true;
+  EXPECT_TRUE(std::holds_alternative<Unknown>(client.create_account({}, call)));
+  EXPECT_EQ(attempts.load(), 1);
+}
+
 TEST(Client, FailsOverToLiveServer) {
   FakeSendHandler sends(0, grpc::Status::OK);
   const ScriptedServer live_server(sends.script());

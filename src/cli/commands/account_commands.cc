@@ -93,6 +93,10 @@ ExitCode register_account(CliContext& context, const std::string& name, const st
     outcome = context.client().create_account(request, call);
     saved = save_login_if_done(context, *profile_file, outcome);
   }
+  if (auto* const unknown = std::get_if<client::Unknown>(&outcome);
+      unknown != nullptr && unknown->error.reason == "REQUEST_ID_REUSED") {
+    unknown->error.message = "The account may exist with the password that you entered the first time.";
+  }
   const ExitCode code = context.finish_write(outcome, [&context](const v1::CreateAccountResponse& response) {
     print_line(fmt::format("registered {}", base::escape_line(response.account().name())));
     // Only a missing second factor makes a session shorter than an hour.
