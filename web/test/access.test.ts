@@ -8,10 +8,11 @@ import { FailoverCaller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { AccountService, Standing } from '../src/gen/parley/v1/api_pb';
-import { Action, ActionSchema, AuditEntrySchema } from '../src/gen/parley/v1/on_demand_pb';
+import { Action, ActionSchema, AuditEntrySchema, LoginService } from '../src/gen/parley/v1/on_demand_pb';
 import { createAccess } from '../src/model/accounts/access';
 import { describeAuditEntry } from '../src/model/accounts/audit_log_text';
 import type { Session } from '../src/model/contract/accounts';
+import { createRecoveryCodes } from '../src/model/login/logins';
 import { adminOnDemand } from '../src/model/on_demand';
 import { parseAccountLink } from '../src/ui/state/routes';
 import { refusal } from './fake_cluster';
@@ -62,6 +63,16 @@ test.each([
     caller.write(AccountService.method.changePassword, (requestId) => ({ requestId })),
   ).rejects.toMatchObject({ reason });
   expect(calls).toBe(2);
+});
+
+test('the user learns that unconfirmed new recovery codes may have replaced the old ones', async () => {
+  const caller = callerOf((router) =>
+    router.rpc(LoginService.method.createRecoveryCodes, () => {
+      throw refusal(Code.Unavailable, 'NO_LEADER');
+    }),
+  );
+  const outcome = await createRecoveryCodes(caller);
+  expect(outcome.ok ? '' : outcome.message).toContain('old recovery codes may no longer work');
 });
 
 test('every audit log action has a distinct description', () => {

@@ -2,6 +2,8 @@
 // through `caller.read()`, which retries a call at another node.
 import type { MessageInitShape } from '@bufbuild/protobuf';
 
+import { CallError } from '../../api/errors';
+import type { FailoverCaller } from '../../api/failover_caller';
 import { AccountService } from '../../gen/parley/v1/api_pb';
 import {
   LoginService,
@@ -9,7 +11,7 @@ import {
   type PasskeyRegistrationSchema,
 } from '../../gen/parley/v1/on_demand_pb';
 import { dateOf } from '../common/cluster_reader';
-import { toEmptyOutcome, toOutcome } from '../common/outcomes';
+import { toEmptyOutcome, toFailure, toOutcome } from '../common/outcomes';
 import type { Outcome } from '../contract/common';
 import type { Enrollment, Logins, PendingLogin } from '../contract/logins';
 import { createPasskey, passkeyProblem, signWithPasskey } from './passkeys';
@@ -21,6 +23,20 @@ const methods = LoginService.method;
 type FactorProof =
   | { code: string }
   | { passkey: MessageInitShape<typeof PasskeyRegistrationSchema>; label: string };
+
+// The first attempt gets the whole timeout. If it were retried while still in flight, it could commit last and
+// replace the codes that the user sees.
+export async function createRecoveryCodes(caller: FailoverCaller): Promise<Outcome<readonly string[]>> {
+  try {
+    const { recoveryCodes } = await caller.read(methods.createRecoveryCodes, {}, { attempt_ms: Infinity });
+    return { ok: true, value: recoveryCodes };
+  } catch (error) {
+    if (!(error instanceof CallError) || error.kind === 'refused') return toFailure(error);
+    const message =
+      "The server didn't confirm this, so your old recovery codes may no longer work. Create new ones.";
+    return { ok: false, unknown: true, reason: error.reason, message };
+  }
+}
 
 function beginEnrollment(context: LoginContext, pending?: PendingLogin): Promise<Outcome<Enrollment>> {
   const caller = pending ? separateCaller(context) : context.caller;
@@ -81,13 +97,7 @@ export function createLogins(context: LoginContext): Logins {
     beginEnrollment: (pending) => beginEnrollment(context, pending),
     removeFactor: (factorId) =>
       toEmptyOutcome(caller.write(methods.removeSecondFactor, (requestId) => ({ factorId, requestId }))),
-    // The first attempt gets the whole timeout. If it were retried while still in flight, it could commit last and
-    // replace the codes that the user sees.
-    createRecoveryCodes: () =>
-      toOutcome(
-        caller.read(methods.createRecoveryCodes, {}, { attempt_ms: Infinity }),
-        ({ recoveryCodes }) => recoveryCodes,
-      ),
+    createRecoveryCodes: () => createRecoveryCodes(caller),
     redirectUri: sso.redirectUri,
     beginSso: (request) => sso.begin(request),
     finishSso: (query) => sso.finish(query),
