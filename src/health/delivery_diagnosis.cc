@@ -5,16 +5,14 @@
 #include <algorithm>
 #include <span>
 
+#include "base/text/count_with_noun.h"
+
 namespace parley::health {
 namespace {
 
 constexpr std::size_t kMaxReportedHooks = 5;
 // A dropped delivery is reported for this long.
 constexpr std::int64_t kDropWarning_s = 24LL * 3600;
-
-std::string count_of_things(std::uint64_t count, std::string_view thing) {
-  return fmt::format("{} {}{}", count, thing, count == 1 ? "" : "s");
-}
 
 std::string with_cause(const std::string& description, const std::string& cause) {
   return cause.empty() ? description : description + ": " + cause;
@@ -38,7 +36,7 @@ std::string remark_about_keys(const DeliveryState& state) {
 
 void add_push_findings(const DeliveryState& state, std::vector<Finding>& findings) {
   const std::string subject(kPushSubject);
-  const std::string devices = count_of_things(state.subscriptions, "device");
+  const std::string devices = base::count_with_noun(state.subscriptions, "device");
   if (state.failing_subscriptions > 0) {
     findings.push_back(
         {subject, Health::warning,
@@ -67,7 +65,7 @@ void add_hook_findings(const DeliveryState& state, std::vector<Finding>& finding
     findings.push_back(
         {subject, Health::ok,
          fmt::format("the chat has {}, and no call is failing{}",
-                     count_of_things(state.hooks, "outgoing hook"), remark_about_keys(state))});
+                     base::count_with_noun(state.hooks, "outgoing hook"), remark_about_keys(state))});
     return;
   }
   const std::size_t reported = std::min(state.failing_hooks.size(), kMaxReportedHooks);
@@ -76,14 +74,14 @@ void add_hook_findings(const DeliveryState& state, std::vector<Finding>& finding
     findings.push_back(
         {subject, Health::warning,
          with_cause(fmt::format("calls of hook {} are failing", hook.id), hook.problem),
-         fmt::format("see the errors with {}, then repair the receiver or disable the hook; the leader tries "
-                     "again for 24 hours",
+         fmt::format("see the errors with {}, and repair the receiver; the leader tries again for 24 hours, "
+                     "but discards the waiting calls if you disable the hook",
                      command),
          command});
   }
   if (const std::size_t more = state.failing_hooks.size() - reported; more > 0) {
     findings.push_back({subject, Health::warning,
-                        fmt::format("calls of {} are failing too", count_of_things(more, "more hook")),
+                        fmt::format("calls of {} are failing too", base::count_with_noun(more, "more hook")),
                         "check that every node can reach the hooks' URLs", "parley admin hook list"});
   }
 }
@@ -123,9 +121,9 @@ std::vector<Finding> diagnose_delivery(const DeliveryState& state, std::int64_t 
     findings.push_back(
         {shared_delivery_subject(state), Health::warning,
          fmt::format(
-             "within the last day, a push or a hook's call was dropped after 24 hours of waiting; the "
-             "total so far is {}",
-             state.expired),
+             "within the last day, a push or a hook's call was dropped after 24 hours of waiting; in total, "
+             "receivers have missed {}",
+             base::count_with_noun(state.expired, "message")),
          "repair or remove the receivers that are failing; this warning ends a day after the last drop"});
   }
   return findings;

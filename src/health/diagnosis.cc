@@ -110,7 +110,8 @@ CheckResult check_files(const NodeReport& node) {
   return node.missing_chunks == 0
              ? CheckResult()
              : make_finding(Health::wrong,
-                            fmt::format("is missing about {:.0f} file chunks", node.missing_chunks),
+                            fmt::format("is missing about {:.0f} file chunk{}", node.missing_chunks,
+                                        node.missing_chunks == 1 ? "" : "s"),
                             "do not wipe or remove any node now; run parley cluster verify to copy the "
                             "chunks or list the lost files",
                             "parley cluster verify");

@@ -10,6 +10,7 @@
 #include <ctime>
 
 #include "backup_repository/backup_reader.h"
+#include "base/text/count_with_noun.h"
 #include "node/recovery/recover_alone.h"
 #include "node/recovery/restore_backup.h"
 #include "outbound/client.h"
@@ -184,10 +185,10 @@ int restore(const Options& options) {
   if (contents->missing_blobs > 0) {
     // `parley setup` recognizes this line by its first word.
     fmt::print(
-        "Warning: the backup lacks {} of its {} file chunks, so some uploaded files may be lost. Keep any "
+        "Warning: the backup lacks {} of its {}, so some uploaded files may be lost. Keep any "
         "old data folders and file store, because they may have the only copies. `parley cluster verify` "
         "lists the affected files.\n",
-        contents->missing_blobs, contents->blobs);
+        contents->missing_blobs, base::count_with_noun(contents->blobs, "file chunk"));
   }
   fmt::print(
       "Accounts, passwords and sessions have also returned to the time of the backup.\nNode "

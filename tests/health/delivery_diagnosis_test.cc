@@ -70,8 +70,8 @@ TEST(DeliveryDiagnosis, NamesAtMostFiveFailingHooks) {
 TEST(DeliveryDiagnosis, ReportsADropForOneDay) {
   DeliveryState state{
       .keys = Keys::sealed, .hooks = 1, .expired = 3, .last_expired_unix_s = kDiagnosedAt_s - 86'399};
-  EXPECT_THAT(delivery_lines(state),
-              ElementsAre(StartsWith("ok"), AllOf(StartsWith("warning webhooks"), HasSubstr("is 3"))));
+  EXPECT_THAT(delivery_lines(state), ElementsAre(StartsWith("ok"), AllOf(StartsWith("warning webhooks"),
+                                                                         HasSubstr("missed 3 messages"))));
   --state.last_expired_unix_s;
   EXPECT_THAT(delivery_lines(state), ElementsAre(StartsWith("ok")));
 }

@@ -329,7 +329,7 @@ class Setup(ProgramTest):
         blob.unlink()
         self.cluster(1).start()
         self.assertIn("chunks missing", self.parley("cluster", "backup", "incomplete", "--data", "n1", code=1))
-        self.assertIn("lacks 1 of its 1 file chunks", self.warnings_of_restore(self.folder / "incomplete").get("FILES_LACKING", ""))
+        self.assertIn("lacks 1 of its 1 file chunk,", self.warnings_of_restore(self.folder / "incomplete").get("FILES_LACKING", ""))
 
     def test_replaced_key_is_kept_although_the_output_is_closed(self):
         host = self.first

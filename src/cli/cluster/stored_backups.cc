@@ -9,6 +9,7 @@
 #include "backup_repository/backup_reader.h"
 #include "backup_repository/verifier.h"
 #include "base/hex.h"
+#include "base/text/count_with_noun.h"
 #include "base/text/format_size.h"
 #include "base/text/terminal_escaping.h"
 #include "outbound/client.h"
@@ -60,7 +61,7 @@ std::string backup_as_json(const ListedBackup& backup) {
 }
 
 void print_backup_table(const std::vector<ListedBackup>& backups) {
-  constexpr std::string_view kRow = "{:25}  {:8}  {:>4}  {:>8}  {:>8}  {:>8}{}";
+  constexpr std::string_view kRow = "{:26}  {:8}  {:>4}  {:>8}  {:>8}  {:>8}{}";
   print_line(fmt::format(kRow, "name (time in UTC)", "cluster", "node", "state", "files", "added", ""));
   for (const ListedBackup& backup : backups) {
     if (!backup.summary) {
@@ -68,11 +69,13 @@ void print_backup_table(const std::vector<ListedBackup>& backups) {
       continue;
     }
     const backup::Contents& contents = backup.summary->contents;
-    print_line(fmt::format(
-        kRow, backup.name, base::to_string(contents.cluster_id).substr(0, 8), backup.summary->node.value(),
-        base::format_size(contents.state_bytes), base::format_size(contents.blob_bytes),
-        base::format_size(backup.summary->added_bytes),
-        contents.missing_blobs == 0 ? "" : fmt::format("  lacks {} file chunks", contents.missing_blobs)));
+    print_line(fmt::format(kRow, backup.name, base::to_string(contents.cluster_id).substr(0, 8),
+                           backup.summary->node.value(), base::format_size(contents.state_bytes),
+                           base::format_size(contents.blob_bytes),
+                           base::format_size(backup.summary->added_bytes),
+                           contents.missing_blobs == 0
+                               ? ""
+                               : "  lacks " + base::count_with_noun(contents.missing_blobs, "file chunk")));
   }
 }
 
@@ -82,7 +85,7 @@ void print_backup_schedule(const v1::BackupStatus& schedule, const std::vector<L
   for (const v1::BackupPlace& place : schedule.places()) {
     if (std::ranges::find(backups, place.newest_name(), &ListedBackup::name) == backups.end()) {
       print_line(fmt::format("Not listed here: node {} has {} in {}, the newest being {}.", place.node_id(),
-                             place.backups() == 1 ? "1 backup" : fmt::format("{} backups", place.backups()),
+                             base::count_with_noun(place.backups(), "backup"),
                              base::escape_line(place.location()), base::escape_line(place.newest_name())));
     }
   }
@@ -119,12 +122,15 @@ std::string find_backup_problem(const std::string& name,
   if (const auto damage = verification.damaged_backups.find(name);
       damage != verification.damaged_backups.end()) {
     const auto& [objects, example] = damage->second;
-    return objects == 1 ? example : fmt::format("{} (and {} more objects)", example, objects - 1);
+    return objects == 1
+               ? example
+               : fmt::format("{} (and {})", example, base::count_with_noun(objects - 1, "more object"));
   }
   const auto missing = verification.missing_blobs.find(name);
   return missing == verification.missing_blobs.end()
              ? ""
-             : fmt::format("it lacks {} file chunks that no node had when it was made", missing->second);
+             : fmt::format("it lacks {} that no node had when it was made",
+                           base::count_with_noun(missing->second, "file chunk"));
 }
 
 ExitCode report_verification(const CliContext& context, const Repository& repository,
@@ -153,7 +159,8 @@ ExitCode report_verification(const CliContext& context, const Repository& reposi
   std::string message =
       bad_backups == 0
           ? descriptor_damage->message + ", but the backups can be restored without it"
-          : fmt::format("{} of {} backups are damaged or incomplete", bad_backups, problems.size());
+          : fmt::format("{} of {} {} damaged or incomplete", bad_backups,
+                        base::count_with_noun(problems.size(), "backup"), bad_backups == 1 ? "is" : "are");
   if (is_repair_requested || bad_backups == 0) {
     message +=
         "; the next backup of the affected chat replaces the damaged objects that it still has (parley "

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/text/count_with_noun.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 #include "cli/args/value_parsers.h"
@@ -123,7 +124,7 @@ ExitCode delete_room(RpcHelper& rpc, const ErasureArgs& args) {
 
 std::string retention_line(const std::string& title, std::uint64_t days) {
   return days == 0 ? title + " keeps messages forever"
-                   : fmt::format("{} keeps messages for {} day{}", title, days, days == 1 ? "" : "s");
+                   : fmt::format("{} keeps messages for {}", title, base::count_with_noun(days, "day"));
 }
 
 ExitCode show_retention(RpcHelper& rpc) {
@@ -176,7 +177,7 @@ ExitCode show_or_set_retention(RpcHelper& rpc, const ErasureArgs& args) {
     return current.error();
   }
   const std::string effect = fmt::format(
-      "erases all messages in {} that are more than {} day{} old{}", title, days, days == 1 ? "" : "s",
+      "erases all messages in {} that are more than {} old{}", title, base::count_with_noun(days, "day"),
       request.room_id() == 0 ? ", except in rooms with their own period" : "");
   const ExitCode code = days == 0 ? ExitCode::done : confirm_erasure(rpc.context(), args, effect);
   return code == ExitCode::done ? rpc.write<v1::SetRetentionResponse>(request, retention_line(title, days))

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "base/os/atomic_file.h"
+#include "base/text/count_with_noun.h"
 #include "base/text/percent_encoding.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
@@ -255,9 +256,9 @@ ExitCode run_export(CliContext& context, const ExportArgs& args) {
     return context.fail(count.error());
   }
   print_line(context.json() ? fmt::format(R"({{"folder":{},"messages":{}}})", json_string(folder), *count)
-                            : base::escape_line(fmt::format("exported {} message{} to {} and {}", *count,
-                                                            *count == 1 ? "" : "s", folder + kHtmlFile,
-                                                            folder + kJsonFile)));
+                            : base::escape_line(fmt::format("exported {} to {} and {}",
+                                                            base::count_with_noun(*count, "message"),
+                                                            folder + kHtmlFile, folder + kJsonFile)));
   return ExitCode::done;
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/text/count_with_noun.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
@@ -32,7 +33,7 @@ using RoomArgsPtr = std::shared_ptr<RoomArgs>;
 
 std::string room_line(CliContext& context, const v1::Room& room) {
   const v1::Seat& membership = room.seat();
-  std::string notes = fmt::format("{} member{}", room.member_count(), room.member_count() == 1 ? "" : "s");
+  std::string notes = base::count_with_noun(room.member_count(), "member");
   const auto note = [&notes](bool condition, const std::string& text) {
     notes += condition ? ", " + text : "";
   };

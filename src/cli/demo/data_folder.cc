@@ -5,6 +5,7 @@
 
 #include <system_error>
 
+#include "base/text/count_with_noun.h"
 #include "cli/demo/local_cluster.h"
 
 namespace parley::demo {
@@ -39,9 +40,9 @@ std::expected<DataFolder, std::string> DataFolder::open(const fs::path& named) {
   }
   const int count = count_node_folders(path);
   if (count != 0 && (count < kInitialNodes || count > kMaxNodes)) {
-    return std::unexpected(
-        fmt::format("{} contains {} node{}, but the demo needs {} to {}; use another --data folder",
-                    path.string(), count, count == 1 ? "" : "s", kInitialNodes, kMaxNodes));
+    return std::unexpected(fmt::format(
+        "{} contains {}, but the demo needs {} to {}; use another --data folder", path.string(),
+        base::count_with_noun(static_cast<std::uint64_t>(count), "node"), kInitialNodes, kMaxNodes));
   }
   return DataFolder(path, count);
 }

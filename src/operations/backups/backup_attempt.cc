@@ -7,6 +7,7 @@
 
 #include "backup_repository/pruner.h"
 #include "backup_repository/store/s3_address.h"
+#include "base/text/count_with_noun.h"
 #include "base/text/format_size.h"
 
 namespace parley::operations {
@@ -43,9 +44,9 @@ std::vector<std::string> warnings_about(const WrittenBackup& written, const Repo
   std::vector<std::string> warnings;
   if (const backup::Contents& contents = written.summary.contents; contents.missing_blobs > 0) {
     warnings.push_back(
-        fmt::format("the backup lacks {} of {} file chunks, because they could not be read from any node "
-                    "or from a file store; run parley cluster verify",
-                    contents.missing_blobs, contents.blobs));
+        fmt::format("the backup lacks {} of {}, which could not be read from any node or from a file store; "
+                    "run parley cluster verify",
+                    contents.missing_blobs, base::count_with_noun(contents.blobs, "file chunk")));
   }
   if (const auto repaired = written.repaired_objects + (repository.descriptor_damage() ? 1 : 0);
       repaired > 0) {

@@ -9,6 +9,7 @@
 #include <iterator>
 #include <tuple>
 
+#include "base/text/count_with_noun.h"
 #include "operations/cluster/cluster_access.h"
 
 namespace parley::operations {
@@ -287,11 +288,10 @@ FileMover::Step FileMover::finish_copying_back(View view) {
       const auto copied = cluster_.run_jobs(
           not_found.size(), [&](std::size_t index) { return copy_back(*store, not_found[index]); });
       return std::unexpected(
-          copied
-              ? move_error(fmt::format("node {} lacks {} chunks, because its disk is full or the chunks are "
-                                       "lost; parley cluster verify lists lost files",
-                                       id.value(), report->missing))
-              : copied.error());
+          copied ? move_error(fmt::format("node {} lacks {}, because its disk is full or the chunks are "
+                                          "lost; parley cluster verify lists lost files",
+                                          id.value(), base::count_with_noun(report->missing, "chunk")))
+                 : copied.error());
     }
   }
   // Require a second survey of the nodes' blobs. The first may have included scrubber rounds that began

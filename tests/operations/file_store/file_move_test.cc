@@ -375,7 +375,7 @@ TEST_F(FileMove, DamagedObjectKeepsTheStoreFromBeingEmptiedUntilItIsRepaired) {
   const auto original = cluster.objects;
   cluster.objects.begin()->second = "damaged";
   cluster.place = FilePlace::nodes;
-  EXPECT_THAT(settle(), testing::HasSubstr("node 1 lacks 1 chunks"));
+  EXPECT_THAT(settle(), testing::HasSubstr("node 1 lacks 1 chunk,"));
   EXPECT_EQ(chunks_in_store().size(), 6U);
   cluster.objects = original;
   EXPECT_EQ(settle(), "");
