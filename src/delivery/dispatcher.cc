@@ -194,6 +194,9 @@ void Dispatcher::update_receivers(const std::vector<chat::Receiver>& receivers) 
     if (known == receivers_.end()) {
       add_receiver(receiver, base::Position());
     } else if (Slot& slot = known->second; slot.queue.receiver().version != receiver.version) {
+      // The receiver may have been enabled again. Unless the positions are saved soon, a new leader would
+      // scan the messages that it missed meanwhile, and deliver them.
+      unsaved_ = Unsaved::urgent_changes;
       slot.queue.set_receiver(receiver);
       schedule(slot);
     }
@@ -253,7 +256,7 @@ void Dispatcher::count_expired(chat::ReceiverKind kind, std::uint64_t messages) 
   (kind == chat::ReceiverKind::push ? counters_.push : counters_.hooks).expired += messages;
   counters_.total_expired += messages;
   counters_.last_expired_unix_ms = now_.unix_ms;
-  unsaved_ = Unsaved::finished_notices;
+  unsaved_ = Unsaved::urgent_changes;
 }
 
 std::vector<Attempt> Dispatcher::take_due(Now now, std::size_t max_attempts) {
@@ -292,7 +295,7 @@ void Dispatcher::on_outcome(std::uint64_t attempt, Outcome outcome, std::int64_t
       .random = random_(),
       .may_set_aside = outcome == Outcome::message_refused && count_set_aside() < limits_->max_set_aside};
   if (found->second.queue.end_attempt(end, now_.steady_ms)) {
-    unsaved_ = Unsaved::finished_notices;
+    unsaved_ = Unsaved::urgent_changes;
   }
   schedule(found->second);
 }
@@ -310,7 +313,7 @@ std::optional<std::int64_t> Dispatcher::next_save_ms() const {
     return std::nullopt;
   }
   return last_save_ms_ +
-         (unsaved_ == Unsaved::finished_notices ? limits_->save_interval_ms : limits_->idle_save_interval_ms);
+         (unsaved_ == Unsaved::urgent_changes ? limits_->save_interval_ms : limits_->idle_save_interval_ms);
 }
 
 std::optional<Positions> Dispatcher::positions_to_save(Now now) {
@@ -339,7 +342,7 @@ std::optional<Positions> Dispatcher::positions_to_save(Now now) {
   return positions;
 }
 
-void Dispatcher::on_save_failed() { unsaved_ = Unsaved::finished_notices; }
+void Dispatcher::on_save_failed() { unsaved_ = Unsaved::urgent_changes; }
 
 std::optional<std::int64_t> Dispatcher::next_due_steady_ms() const {
   if (ready_.next()) {

@@ -77,9 +77,9 @@ class Dispatcher {
     ReceiverGroup group;  // The receiver's group when the attempt began.
   };
   // Says what has changed since the delivery positions were last saved, which determines when the next save
-  // is due. If a notice has finished, the save is due after `save_interval_ms`. If only the scan has
-  // advanced, it is due after the longer `idle_save_interval_ms`.
-  enum class Unsaved : std::uint8_t { nothing, scanned_messages, finished_notices };
+  // is due. If a notice has finished or a receiver has changed, the save is due after `save_interval_ms`. If
+  // only the scan has advanced, it is due after the longer `idle_save_interval_ms`.
+  enum class Unsaved : std::uint8_t { nothing, scanned_messages, urgent_changes };
 
   void set_time(Now now);
   void update_receivers(const std::vector<chat::Receiver>& receivers);

@@ -25,7 +25,7 @@ std::int64_t backoff_ms(std::uint32_t failures, std::uint64_t random, const Limi
 
 // Returns when the read wait of a push to an online account ends. The wait counts from the time at which the
 // message was sent, so that a new leader does not begin it again. It ends at a whole second, so that the
-// notices of one second can share a place in the queue.
+// notices of one second can be merged into one queue entry.
 std::int64_t read_wait_end_ms(const chat::Notice& notice, Now now, const Limits& limits) {
   constexpr std::int64_t kSecond_ms = 1'000;
   const std::int64_t age_ms = std::max<std::int64_t>(now.unix_ms - notice.last_unix_ms, 0);

@@ -182,6 +182,20 @@ TEST_F(DispatcherTest, RetryAfterIsObeyedForUpToAnHourOrUntilTheReceiverChanges)
   EXPECT_EQ(dispatcher.stats(now).hooks.failing, 0U);
 }
 
+TEST_F(DispatcherTest, PositionsAreSavedSoonAfterAReceiverChanges) {
+  const chat::ReceiverId hook = add_hook();
+  send(kAnn);
+  EXPECT_TRUE(run_round().empty());
+  save();
+  send(kAnn);
+  EXPECT_TRUE(run_round().empty());
+  wait(Limits().save_interval_ms);
+  ASSERT_FALSE(dispatcher.positions_to_save(now));
+  model.change_receiver(hook);
+  EXPECT_TRUE(run_round().empty());
+  EXPECT_TRUE(dispatcher.positions_to_save(now));
+}
+
 TEST_F(DispatcherTest, FailingReceiversUseOnlyHalfOfTheAttempts) {
   start({.max_in_flight = 4, .idle_save_interval_ms = kDay_ms});
   for (int i = 0; i < 4; ++i) {

@@ -13,6 +13,13 @@
 namespace parley::chat {
 namespace {
 
+// Whether the message is going to be erased with its room or its author. Such a message must not leave the
+// cluster, because Parley could not erase the copy.
+bool awaits_erasure(Store& store, const MessageFacts& message) {
+  return store.erasures.is_deleted(message.location.conversation) ||
+         store.erasures.are_messages_erased(message.sender);
+}
+
 // Finds out which messages of an attempt's notices are still worth a push to one account.
 class PushCheck {
  public:
@@ -68,7 +75,7 @@ class PushCheck {
 
   // Returns the message's status, and records the message if it is unread.
   Status examine(const Notice& notice, const MessageFacts& message) {
-    if (message.location.conversation != notice.conversation) {
+    if (message.location.conversation != notice.conversation || awaits_erasure(store_, message)) {
       return Status::not_due;
     }
     const Status status = status_of(notice, message);
@@ -165,8 +172,8 @@ base::Result<std::optional<DueCall>> Reader::due_call(HookId id, MessageId messa
     DeliveryRules rules(store);
     auto hook = store.hooks.find(id);
     const auto facts = find_facts(store, message);
-    if (!hook || hook->kind == HookKind::incoming || !facts || !rules.is_working(*hook) ||
-        !rules.triggers(*facts, *hook)) {
+    if (!hook || hook->kind == HookKind::incoming || !facts || awaits_erasure(store, *facts) ||
+        !rules.is_working(*hook) || !rules.triggers(*facts, *hook)) {
       return std::nullopt;
     }
     auto row = store.messages.find(message);

@@ -36,7 +36,7 @@ class IntegrationKeys {
   // Derives a hook's signing secret from the root key and `salt`, which is the hook's `secret` column.
   [[nodiscard]] webhooks::SigningSecret signing_secret(const chat::LinkHash& salt) const;
   // Derives the 32-byte login key. It encrypts TOTP secrets, the single sign-on provider's client secret, and
-  // the progress of a login that a client keeps.
+  // the state of an unfinished login, which the client holds between steps.
   [[nodiscard]] std::string login_key() const;
 
  private:

@@ -340,6 +340,19 @@ TEST_F(DeliveryQueriesTest, HooksGetOnlyTheirMessages) {
   EXPECT_EQ(call.bot_name, "ci-bot");
 }
 
+TEST_F(DeliveryQueriesTest, MessageOfAnErasedPersonIsNotDeliveredWhileItAwaitsErasure) {
+  harness.apply(RaiseFormat{StateFormat::ninth});
+  const HookId hook =
+      setup.create_hook({.kind = HookKind::outgoing, .bot = setup.create_bot("ci-bot", room).id});
+  const MessageId id = post(cat, {.mentions = Mentions{.names = {"bob"}}});
+  const std::vector<Notice> notices = bobs_notices();
+  ASSERT_EQ(pushed_message(notices), id);
+  ASSERT_TRUE(is_call_due(hook, id));
+  setup.administer<EraseAccount>(AccountRef{"cat"}, true);
+  EXPECT_EQ(pushed_message(notices), MessageId());
+  EXPECT_FALSE(is_call_due(hook, id));
+}
+
 TEST_F(DeliveryQueriesTest, CallIsCheckedAgainAfterTheScan) {
   const User bot = setup.create_bot("ci-bot", room);
   const HookId hook = setup.create_hook({.kind = HookKind::command, .bot = bot.id, .command = "go"});
