@@ -40,7 +40,7 @@ class Backup(ProgramTest):
         self.assertEqual(inbox(new, ben, 2), inbox(old, ben))
         self.assertGreater(int(write(new, "MessageService/SendMessage", ben, recipient="ann", body="again")["position"]), 1 << 32)
         self.assertNotIn(backup["clusterId"], self.parley("cluster", "status", "--data", "new/n1"))
-        self.parley("--timeout", 60, "cluster", "verify", "--data", "new/n1")
+        self.parley_despite_elections("--timeout", 60, "cluster", "verify", "--data", "new/n1")
         new.stop()
         old.stop()
 

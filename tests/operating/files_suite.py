@@ -250,13 +250,14 @@ class Files(CliTest):
         self.assertTrue(self.get(full_file)[2] == content)
         wait_until(lambda: self.blobs(1)[last].read_bytes() == content[-CHUNK_BYTES:], "the read repairs the blob")
         flip_bit(self.blobs(2)[last])
-        self.assertRegex(self.parley("cluster", "verify", "--data", "n1"), r"1 +3  complete\n +2 +3  complete; 1 repaired")
+        self.assertRegex(self.parley_despite_elections("cluster", "verify", "--data", "n1"),
+                         r"1 +3  complete\n +2 +3  complete; 1 repaired")
         self.assertTrue(self.blobs(2)[last].read_bytes() == content[-CHUNK_BYTES:])
         for node in self.nodes.ids:
             flip_bit(self.blobs(node)[last])
-        self.assertRegex(self.parley("cluster", "verify", "--data", "n1", code=1),
+        self.assertRegex(self.parley_despite_elections("cluster", "verify", "--data", "n1", code=1),
                          f"(?s)1 MISSING.*No node has an intact copy[^\n]*\n  file {full_file} of ann: a.bin\n(?! )")
-        self.assertIn("is missing about 1 file chunks", self.parley("cluster", "doctor", "--data", "n1", code=1))
+        self.assertRegex(self.parley("cluster", "doctor", "--data", "n1", code=1), r"is missing about 1 file chunk\b")
         self.assertIn("1 of their 3 chunks missing", self.parley("cluster", "backup", "b", "--data", "n1", code=1))
         self.assertIn("No node has a good copy", self.run_as("bob", "get", full_file, code=1))
         self.assertEqual(list(self.folder.glob("a.bin*")), [])

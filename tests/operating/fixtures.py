@@ -143,11 +143,26 @@ class ProgramTest(unittest.TestCase):
 
         Returns its stdout, followed by its stderr if `code` expects a failure.
         """
-        done = subprocess.run([str(word) for word in arguments], cwd=self.folder, input=stdin, capture_output=True, text=True,
+        return self.checked_output(self.run_program(*arguments, stdin=stdin), code)
+
+    def run_program(self, *arguments: object, stdin: str = "") -> subprocess.CompletedProcess[str]:
+        return subprocess.run([str(word) for word in arguments], cwd=self.folder, input=stdin, capture_output=True, text=True,
                               env=os.environ | {"XDG_CONFIG_HOME": str(self.folder), "HOME": str(self.folder)}, timeout=TIMEOUT_S)
+
+    def checked_output(self, done: subprocess.CompletedProcess[str], code: int | None) -> str:
         if code is not None:
-            self.assertEqual(done.returncode, code, f"{arguments}\n{done.stdout}{done.stderr}")
+            self.assertEqual(done.returncode, code, f"{done.args}\n{done.stdout}{done.stderr}")
         return done.stdout + (done.stderr if code else "")
+
+    def parley_despite_elections(self, *arguments: object, code: int = 0) -> str:
+        """Like parley(), for a command that is safe to repeat. An election can make a command end as unavailable (exit
+        code 3) or with an unknown outcome (4), so the command gets three attempts.
+        """
+        for _ in range(3):
+            done = self.run_program(BUILD / "parley", *arguments)
+            if done.returncode not in (3, 4):
+                break
+        return self.checked_output(done, code)
 
     def parley(self, *arguments: object, code: int | None = 0) -> str:
         return self.command(BUILD / "parley", "--password-stdin", *arguments, code=code, stdin=PASSWORD + "\n")

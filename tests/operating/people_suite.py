@@ -59,7 +59,7 @@ class Accounts(CliTest):
                           for each in self.json_rows("ann", "admin", "audit", "--admins", "--limit", 4)[2:]],
                          [("ann", "ACTION_DISABLED", "bob", "127.0.0.1"), ("", "ACTION_CREATED_RESET_LINK", "ann", "")])
         self.nodes.start_node(1)
-        self.run_as("nobody", "cluster", "verify", "--data", self.folder / "n1")
+        self.parley_despite_elections("--timeout", 60, "cluster", "verify", "--data", "n1")
         self.nodes.stop()
         for file in [self.nodes.log_file(2), *(self.folder / "n2").rglob("*")]:
             for secret in (invitation.strip()[-32:], reset.strip()[-32:], "plum kettle river"):

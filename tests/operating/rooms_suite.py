@@ -76,7 +76,7 @@ class Rooms(CliTest):
         self.run_as("ann", "retract", retracted)
         self.assertIn("secret", self.run_as("ann", "--json", "search", "answer"))
         # This waits until all nodes have applied the retraction.
-        self.run_as("nobody", "cluster", "verify", "--data", self.folder / "n1")
+        self.parley_despite_elections("--timeout", 60, "cluster", "verify", "--data", "n1")
         for arguments in (("watch", "--all", "--after", joined, "--count", 4), ("history", "#late"), ("search", "answer")):
             self.assertRegex(self.run_as("bob", "--json", *arguments), "(?s)^(?!.*secret).*answer")
 
@@ -86,7 +86,7 @@ class Rooms(CliTest):
         self.run_as("ann", "room", "remove", "große runde", "bob")
         self.run_as("ann", "send", "bob", "goodbye")
         # This waits until all nodes have applied the removal.
-        self.run_as("nobody", "cluster", "verify", "--data", self.folder / "n1")
+        self.parley_despite_elections("--timeout", 60, "cluster", "verify", "--data", "n1")
         self.assertRegex(self.run_as("bob", "--json", "watch", "--all", "--after", 0, "--count", 2), "(?s)^(?!.*secret).*goodbye")
 
     def test_retracted_words_leave_the_index_file_of_a_busy_node(self) -> None:
@@ -95,7 +95,9 @@ class Rooms(CliTest):
         token = register(node)
 
         def is_on_disk(ending: str) -> bool:
-            return any(ending.encode() in path.read_bytes() for path in (node.folder / "n1").glob("search.db*"))
+            # SQLite creates and deletes the rollback journal when the index is created, before it holds any word.
+            files = [path for path in (node.folder / "n1").glob("search.db*") if path.name != "search.db-journal"]
+            return any(ending.encode() in path.read_bytes() for path in files)
 
         def is_purged_under_load() -> bool:
             send(node, token, ["small talk"] * 200)

@@ -3,6 +3,7 @@
 import os
 import unittest
 
+from fixtures import register, retry_while_unavailable, wait_until
 from scheduled_backup_fixture import ScheduledBackupTest
 
 
@@ -52,10 +53,10 @@ class BackupsInFolder(ScheduledBackupTest):
 
     def test_first_backup_of_a_follower_contains_the_restore_copy_of_the_keys(self) -> None:
         self.nodes.start()
-        token = self.nodes.call("AccountService/CreateAccount", name="ann", password="a long password")["token"]
-        self.nodes.call("PushService/GetPushKey", token)
+        token = register(self.nodes)
+        retry_while_unavailable(lambda: self.nodes.call("PushService/GetPushKey", token))
         # Only this follower gets the backup key, so the leader cannot store the restore copy.
-        follower = self.nodes.leader() % 3 + 1
+        follower = wait_until(self.nodes.leader, "a leader") % 3 + 1
         self.nodes.stop_node(follower)
         self.schedule(self.nodes)
         self.nodes.start_node(follower)

@@ -92,8 +92,9 @@ class PageTest(ProgramTest):
         return shell
 
     def run_step(self, shell: Shell, step: Step) -> None:
-        if step.command.endswith("cluster status"):  # Retry, because a busy machine may cause an election.
-            wait_until(lambda: is_as_documented(step, shell.run(step.command)), f"the status is:\n{step.output}")
+        # These commands are safe to repeat. They are retried, because a busy machine may cause an election.
+        if step.command.endswith("cluster status") or "cluster transfer" in step.command:
+            wait_until(lambda: is_as_documented(step, shell.run(step.command)), f"{step.command} prints:\n{step.output}")
             return
         printed = shell.run(step.command)
         self.assertTrue(is_as_documented(step, printed), f"{step.command}\nthe page shows:\n{step.output}but it printed:\n{printed}")

@@ -53,6 +53,15 @@ class CliSuite : public ::testing::Test {
     EXPECT_THAT(result.out, IsEmpty());
     EXPECT_THAT(result.err, HasSubstr(message));
   }
+  // Repeats the command until its table has a row for the leader, because an election may be in progress.
+  static void expect_status_with_leader(const CliRunner& runner, const std::vector<std::string>& words) {
+    CliResult result;
+    EXPECT_TRUE(wait_until([&] {
+      result = runner.run(words);
+      return result.exit_code == 0 && std::regex_search(result.out, std::regex(R"(\n +\d  leader )"));
+    })) << result.out
+        << result.err;
+  }
   // Extracts the message id from output such as "sent [12] to bob".
   static std::string id_of(const CliResult& sent) {
     std::smatch match;
@@ -78,7 +87,7 @@ TEST_F(CliSuite, BasicAccountAndMessageCommandsWork) {
   EXPECT_THAT(lines_of(bob_.run({"inbox", "--unread"}).out), SizeIs(2)) << "one message of two lines";
   expect_done(bob_.run({"delete", id}), "deleted: " + id + "\n");
   EXPECT_THAT(bob_.run({"inbox"}).out, Not(HasSubstr("see you")));
-  expect_done(ann_.run({"cluster", "status"}), HasSubstr("leader"));
+  expect_status_with_leader(ann_, {"cluster", "status"});
   expect_done(ann_.run({"passwd", "--password-stdin"}, "correct horse\nbattery staple\n"),
               HasSubstr("changed"));
   expect_done(ann_.run({"logout"}), "logged out\n");
@@ -94,7 +103,7 @@ TEST_F(CliSuite, ClusterCommandsNeedNoLoginWithAccessToDataFolder) {
   const CliRunner anonymous("");
   for (const int node : cluster_.ids()) {
     const std::string folder = cluster_.data_folder(node).string();
-    expect_done(anonymous.run({"cluster", "status", "--data", folder}), HasSubstr("leader"));
+    expect_status_with_leader(anonymous, {"cluster", "status", "--data", folder});
     // Node 99 does not exist, so the removal is refused.
     expect_refused(anonymous.run({"cluster", "remove", "99", "--data", folder}), "Node 99 is not a member");
   }
@@ -108,9 +117,10 @@ TEST_F(CliSuite, JsonOutputParsesAsApiMessages) {
   EXPECT_EQ(parse_json<v1::Message>(inbox[0]).id(), sent.message().id());
   EXPECT_THAT(lines_of(ann_.run({"users", "--json", "[ab]*"}).out), SizeIs(2));
   EXPECT_EQ(parse_json<v1::GetUnreadCountsResponse>(bob_.run({"unread", "--json"}).out).total(), 1U);
-  const auto status = parse_json<v1::GetStatusResponse>(bob_.run({"cluster", "status", "--json"}).out);
-  EXPECT_EQ(status.nodes_size(), 3);
-  EXPECT_TRUE(status.writable());
+  EXPECT_TRUE(wait_until([&] {
+    const auto status = parse_json<v1::GetStatusResponse>(bob_.run({"cluster", "status", "--json"}).out);
+    return status.nodes_size() == 3 && status.writable();
+  }));
   const auto watched = lines_of(
       bob_.run({"watch", "--json", "--after", std::to_string(sent.position() - 1), "--count", "1"}).out);
   ASSERT_THAT(watched, Not(IsEmpty()));
