@@ -502,9 +502,11 @@ raft::PolicyResult MembershipManager::consult_policy(const AdminOperation& opera
   }
   // The node to be added must first send a Hello. Until then, return `change_under_way`, which counts as a
   // transient error and so keeps the operation waiting. The Hello of a member that has just been removed
-  // does not count, although it stays in `joiners_` until the next tick.
+  // does not count, although it stays in `joiners_` until the next tick. The operation also waits if the node
+  // has joined through its own request, but a membership change is still uncommitted.
   const auto joiner = joiners_.find(std::get<AddNode>(operation).id);
-  if (joiner == joiners_.end() || is_barred(joiner->second.hello, joiner->second.source)) {
+  if (joiner == joiners_.end() || is_barred(joiner->second.hello, joiner->second.source) ||
+      raft::is_member(core.configuration(), joiner->second.hello.self)) {
     return std::unexpected(raft::PolicyRefusal{raft::PolicyError::change_under_way});
   }
   return policy_.add(core, joiner->second.hello.self);
@@ -559,8 +561,9 @@ std::map<base::NodeId, std::string> MembershipManager::non_members_to_dial() con
   }
   if (log_.core().role() == raft::Role::leader) {
     for (const auto& [id, non_member] : non_members_) {
+      // The address that the operator gave takes precedence, because the id may now belong to a new machine.
       if (!has_live_member(id)) {
-        addresses[id] = non_member.hello.peer_address;
+        addresses.try_emplace(id, non_member.hello.peer_address);
       }
     }
   }

@@ -5,8 +5,10 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 
 #include "node/membership/membership_manager.h"
 #include "raft/membership.h"
@@ -38,7 +40,7 @@ class RemovedMemberTest : public ::testing::Test, private RaftPorts {
   void submit(AdminOperation operation) {
     manager_->submit({.operation = std::move(operation),
                       .deadline = now_ + std::chrono::seconds(1),
-                      .done = [](const AdminOutcome&) {}},
+                      .done = [this](const AdminOutcome& outcome) { last_outcome_ = outcome; }},
                      now_);
     persist_log();
   }
@@ -49,17 +51,33 @@ class RemovedMemberTest : public ::testing::Test, private RaftPorts {
     ASSERT_FALSE(raft::is_member(log_.core().configuration(), raft::testing::member(id)));
   }
 
-  // Delivers a forwarded request to join, and returns whether the node is a member afterwards.
-  bool is_added_on_request(std::uint32_t id) {
+  // Delivers a forwarded request to join, and lets the manager handle it. Commits nothing.
+  void request_to_join(std::uint32_t id) {
     manager_->on_hello({.self = raft::testing::member(id), .peer_protocol = kPeerProtocol}, false,
                        HelloSource::forwarded, now_);
+    manager_->tick(now_);
+  }
+
+  // Delivers a forwarded request to join, and returns whether the node is a member afterwards.
+  bool is_added_on_request(std::uint32_t id) {
+    request_to_join(id);
     run_for_one_second();
     return raft::is_member(log_.core().configuration(), raft::testing::member(id));
+  }
+
+  void run_for_one_second() {
+    for (const SteadyTime end = now_ + std::chrono::seconds(1); now_ < end; now_ += kTick) {
+      persist_log();
+      log_.tick();
+      manager_->tick(now_);
+    }
   }
 
   static constexpr std::chrono::milliseconds kTick{20};
   RaftLog log_{raft::Core({.self = raft::testing::member(1), .seed = 1}, {}, {}), kTick, *this};
   std::unique_ptr<MembershipManager> manager_;
+  std::optional<AdminOutcome> last_outcome_;
+  SteadyTime now_{std::chrono::hours(1)};
 
  private:
   void send(raft::Message /*message*/) override {}
@@ -74,15 +92,6 @@ class RemovedMemberTest : public ::testing::Test, private RaftPorts {
     log_.on_persisted(last_batch_);
   }
 
-  void run_for_one_second() {
-    for (const SteadyTime end = now_ + std::chrono::seconds(1); now_ < end; now_ += kTick) {
-      persist_log();
-      log_.tick();
-      manager_->tick(now_);
-    }
-  }
-
-  SteadyTime now_{std::chrono::hours(1)};
   std::uint64_t last_batch_ = 0;
 };
 
@@ -115,6 +124,23 @@ TEST_F(RemovedMemberTest, AddRightAfterTheRemovalDoesNotUseTheOldRequest) {
   ASSERT_TRUE(log_.core().log_has_removal_of(raft::testing::member(4)));
   submit(AddNode{.id = base::NodeId(4), .peer_address = "127.0.0.1:1"});
   EXPECT_FALSE(raft::is_member(log_.core().configuration(), raft::testing::member(4)));
+}
+
+TEST_F(RemovedMemberTest, AddSucceedsIfTheNodesOwnRequestIsStillUncommitted) {
+  request_to_join(4);
+  ASSERT_TRUE(log_.core().status().change_under_way);
+  submit(AddNode{.id = base::NodeId(4), .peer_address = "127.0.0.1:1"});
+  run_for_one_second();
+  EXPECT_TRUE(last_outcome_ && std::holds_alternative<MembersChanged>(*last_outcome_));
+}
+
+TEST_F(RemovedMemberTest, AddDialsTheGivenAddressAndNotThatOfTheRemovedNode) {
+  remove(3);
+  manager_->on_non_member(
+      Hello{.self = raft::testing::member(3), .peer_address = "127.0.0.1:1", .peer_protocol = kPeerProtocol},
+      now_);
+  submit(AddNode{.id = base::NodeId(3), .peer_address = "127.0.0.1:2"});
+  EXPECT_EQ(manager_->non_members_to_dial().at(base::NodeId(3)), "127.0.0.1:2");
 }
 
 // Unlike the entry that removes the node, the list of removed members survives the compaction of the log.
