@@ -42,6 +42,10 @@ class MembershipPolicyTest : public ::testing::Test {
       return policy.transfer(core, cluster.candidacies, NodeId(id));
     };
   }
+  static void hand_over(PolicyCluster& cluster, std::uint32_t id) {
+    ASSERT_TRUE(cluster.run_operation(transfer(cluster, id)).has_value());
+    ASSERT_TRUE(cluster.tick_until([&] { return cluster.leader() == std::to_string(id); }));
+  }
   static bool wait_for_members(PolicyCluster& cluster, const std::string& members) {
     const bool done = cluster.tick_until([&] { return cluster.members() == members; });
     EXPECT_EQ(cluster.members(), members);
@@ -127,6 +131,45 @@ TEST_F(MembershipPolicyTest, SingleFailedNodeOfFiveStaysVoter) {
   cluster.tick(200);
   EXPECT_EQ(cluster.members(), "1 2 3 4 5");
   EXPECT_EQ(cluster.changes, 0);
+}
+
+TEST_F(MembershipPolicyTest, LeaderCountsInactivityFromItsEarlierTermOnlyIfThatTermWasRecent) {
+  constexpr int kMostOfTheWait = 3 * static_cast<int>(PolicyCluster::kLimits.gone_ticks) / 4;
+  for (const bool is_recent : {true, false}) {
+    PolicyCluster cluster(4);
+    cluster.tick(20);
+    hand_over(cluster, 1);
+    cluster.tick(20);
+    cluster.crash("4");
+    cluster.tick(kMostOfTheWait + 5);
+    hand_over(cluster, 2);
+    if (!is_recent) {
+      cluster.restart("4");
+      cluster.tick(200);
+      cluster.crash("4");
+    }
+    cluster.tick(2);
+    hand_over(cluster, 1);
+    cluster.tick(kMostOfTheWait);
+    EXPECT_EQ(cluster.members(), is_recent ? "1 2 3 + 4" : "1 2 3 4");
+  }
+}
+
+TEST_F(MembershipPolicyTest, VoterThatReturnedUnderAnotherLeaderGetsTheFullWaitAgain) {
+  PolicyCluster cluster(4);
+  cluster.tick(20);
+  hand_over(cluster, 1);
+  cluster.crash("4");
+  ASSERT_TRUE(wait_for_members(cluster, "1 2 3 + 4"));
+  cluster.tick(5);
+  hand_over(cluster, 2);
+  cluster.restart("4");
+  ASSERT_TRUE(wait_for_members(cluster, "1 2 3 4"));
+  cluster.tick(2);
+  cluster.crash("4");
+  hand_over(cluster, 1);
+  cluster.tick(static_cast<int>(PolicyCluster::kLimits.gone_ticks) / 2);
+  EXPECT_EQ(cluster.members(), "1 2 3 4");
 }
 
 TEST_F(MembershipPolicyTest, ReturningVoterIsPromotedImmediatelyEveryTime) {

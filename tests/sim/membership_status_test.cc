@@ -64,6 +64,26 @@ TEST(MembershipStatus, ListsVotersThroughoutTheirDemotion) {
       << "the leader enters the joint configuration and leaves it";
 }
 
+// With two of five voters down, a pause of any other node ends the leader's term. The cluster needs the
+// demotion most in that situation, so the elections must not keep putting it off (docs/protocol.md, rule 12).
+TEST(MembershipStatus, FailedVotersAreDemotedDespiteFrequentElections) {
+  SimulatedCluster cluster({.nodes = 5}, {});
+  cluster.start();
+  ASSERT_TRUE(
+      cluster.run_until([&] { return cluster.clients->have_all_progressed(); }, kMembershipStepTimeout));
+  cluster.clients->stop();
+  const std::vector<SimulatedNode*> nodes = cluster.all_nodes();
+  nodes[3]->crash(CrashKind::killed);
+  nodes[4]->crash(CrashKind::killed);
+  const std::uint64_t term_before = nodes[0]->status().term;
+  for (std::size_t pause = 0; pause < 15 && reported_roles(*nodes[0]).learners.empty(); ++pause) {
+    nodes[pause % 3]->freeze(Duration(700'000));
+    cluster.run_for(Duration(4'000'000));
+  }
+  EXPECT_GE(nodes[0]->status().term, term_before + 3);
+  EXPECT_EQ(reported_roles(*nodes[0]).learners, (std::vector<std::uint64_t>{4, 5}));
+}
+
 // A new node replays the log, and so passes through the cluster's former configurations. Those may lack a
 // member that runs an older release (docs/protocol.md, rule 19).
 TEST(MembershipStatus, JoiningNodeAllowsNoNewFormatUntilItsLogListsIt) {

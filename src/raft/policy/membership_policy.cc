@@ -10,6 +10,8 @@ namespace parley::raft {
 namespace {
 
 constexpr std::uint32_t kMaxDoublings = 6;
+// A node forgets which peers were inactive once it has not led for this many times `gone_ticks`.
+constexpr std::uint64_t kInactivityMemoryFactor = 6;
 
 std::unexpected<PolicyRefusal> refuse(PolicyError error, std::vector<NodeId> nodes = {}) {
   return std::unexpected(PolicyRefusal{.why = error, .nodes = std::move(nodes)});
@@ -130,6 +132,7 @@ std::optional<Decision> MembershipPolicy::tick(const Core& core, const Candidaci
   }
   const Status status = core.status();
   observe_peers(status, candidacies);
+  count_inactive_ticks(status, core.config().timing.election_timeout_ticks);
   track_failed_handover(status);
   if (!is_fit(candidacies, core.config().self.id)) return abdicate(core, candidacies);
   step_down_.end();
@@ -165,6 +168,7 @@ void MembershipPolicy::track_leader(const Core& core) {
   }
   tenure_ = Tenure{.leader = *leader, .term = core.term(), .since = now_};
   peer_health_.clear();
+  inactive_ticks_.erase(*leader);
 }
 
 void MembershipPolicy::observe_peers(const Status& status, const Candidacies& candidacies) {
@@ -175,7 +179,7 @@ void MembershipPolicy::observe_peers(const Status& status, const Candidacies& ca
   // than promoting a former voter late.
   const bool is_new = std::exchange(tenure_->has_observed_peers, true);
   for (const PeerStatus& peer : status.peers) {
-    // A new peer counts as just heard from, so it gets the full `gone_ticks` before it can be demoted.
+    // A new peer counts as just heard from, so it gets the full `lives_ticks` before it can be replaced.
     PeerHealth& health =
         peer_health_.try_emplace(peer.member, PeerHealth{.last_active_tick = now_, .is_new = is_new})
             .first->second;
@@ -186,6 +190,28 @@ void MembershipPolicy::observe_peers(const Status& status, const Candidacies& ca
       health.healthy_since = now_;
     }
     if (is_incoming_voter(status.configuration, peer.member)) health.is_new = false;
+  }
+}
+
+// The counts survive elections. Once so many voters have failed that the others are a bare majority, a short
+// pause of any remaining voter ends the leader's term. If each term began counting anew, such a cluster might
+// never demote the failed voters, although only that demotion lets it tolerate a pause again.
+void MembershipPolicy::count_inactive_ticks(const Status& status, std::uint64_t election_timeout_ticks) {
+  // A follower cannot tell whether a peer has returned, so old counts are not trusted.
+  if (now_ - std::exchange(last_led_tick_, now_) > kInactivityMemoryFactor * limits_.gone_ticks) {
+    inactive_ticks_.clear();
+  }
+  std::erase_if(inactive_ticks_,
+                [&](const auto& count) { return find_peer(status, count.first) == nullptr; });
+  // During a leader's first election timeout, every peer is `recently_active`, even if it has not responded.
+  const bool is_new_leader = now_ - tenure_->since < election_timeout_ticks;
+  for (const PeerStatus& peer : status.peers) {
+    const bool has_responded = peer.recently_active && (!is_new_leader || !peer.match.is_none());
+    if (has_responded || !is_incoming_voter(status.configuration, peer.member)) {
+      inactive_ticks_.erase(peer.member);
+    } else if (!peer.recently_active) {
+      ++inactive_ticks_[peer.member];
+    }
   }
 }
 
@@ -248,10 +274,9 @@ std::vector<Member> MembershipPolicy::learners_to_promote(const Status& status) 
 // includes the learners that the same change promotes.
 std::vector<Member> MembershipPolicy::voters_to_demote(const Status& status, std::size_t voter_count) const {
   std::vector<std::pair<std::uint64_t, Member>> inactive;
-  for (const auto& [member, health] : peer_health_) {
-    if (is_incoming_voter(status.configuration, member) &&
-        now_ - health.last_active_tick >= limits_.gone_ticks) {
-      inactive.emplace_back(health.last_active_tick, member);
+  for (const auto& [member, ticks] : inactive_ticks_) {
+    if (ticks >= limits_.gone_ticks && !find_peer(status, member)->recently_active) {
+      inactive.emplace_back(now_ - ticks, member);
     }
   }
   std::ranges::sort(inactive);  // The voter that has been inactive for longest comes first.

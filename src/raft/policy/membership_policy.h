@@ -43,7 +43,8 @@ struct MembershipPolicyLimits {
   // A member that this leader has added must keep up for this long without a break before it can become a
   // voter. Other learners, such as a demoted voter that returns, need only catch up.
   std::uint64_t settled_ticks = 100;
-  // A voter that has been inactive for this long may be demoted.
+  // A voter that has been inactive for this long may be demoted. A node adds up the inactivity that it sees
+  // during its terms as the leader, as long as those terms are at most six times this long apart.
   std::uint64_t gone_ticks = 500;
   // A voter with a higher priority than the leader takes over after being healthy for this long. The wait
   // doubles each time that the node loses leadership, up to six times.
@@ -151,6 +152,7 @@ class MembershipPolicy {
 
   void track_leader(const Core& core);
   void observe_peers(const Status& status, const Candidacies& candidacies);
+  void count_inactive_ticks(const Status& status, std::uint64_t election_timeout_ticks);
   void track_failed_handover(const Status& status);
   [[nodiscard]] bool was_healthy_for(const Member& member, std::uint64_t ticks) const;
   [[nodiscard]] std::uint64_t with_backoff(std::uint64_t ticks, std::uint32_t times) const;
@@ -170,6 +172,9 @@ class MembershipPolicy {
   std::optional<Tenure> tenure_;  // The period in office of the most recent leader that this node knows.
   // The observations of each peer. Filled only while this node leads.
   std::map<Member, PeerHealth> peer_health_;
+  // For each inactive voter, the number of ticks of its inactivity during which this node was the leader.
+  std::map<Member, std::uint64_t> inactive_ticks_;
+  std::uint64_t last_led_tick_ = 0;  // The last tick at which this node was the leader.
   std::map<NodeId, NodeHistory> histories_;
   std::optional<Member>
       handover_target_;  // The target of an automatic handover whose outcome is not known yet.
