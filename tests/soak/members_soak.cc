@@ -35,11 +35,13 @@ class MembersSoak : public ::testing::Test {
                    workload_.acknowledged() - before, workload_.take_longest_gap().count());
   }
 
-  // Node 4 joins through --join, and node 5 is added with `parley cluster add`.
+  // Node 4 joins through --join, and node 5 is added with `parley cluster add`. Node 5 gets a new address,
+  // because the leader may still be dialing the address of a removed node 5, and would add it by itself.
   void join_both() {
     cluster_.wipe(4);
     cluster_.start(4);
     cluster_.wipe(5);
+    cluster_.change_peer_address(5);
     cluster_.start_with_unreachable_join_address(5);
     run_admin_operation(cluster_, 1, {"add", "5", to_string(cluster_.peer_address(5))}, "added node 5;");
     wait_until_voter(cluster_, 4);
@@ -48,7 +50,7 @@ class MembersSoak : public ::testing::Test {
 
   void remove(int node) {
     run_admin_operation(cluster_, 1, {"remove", std::to_string(node)}, fmt::format("removed node {}", node));
-    EXPECT_TRUE(wait_until([&] { return !cluster_.is_running(node); })) << "it does not end by itself";
+    EXPECT_TRUE(wait_until([&] { return !cluster_.is_running(node); })) << "the removed node does not exit";
   }
 
   // Kills three of the five nodes, first the leader and then two at random, and restarts them at the end.
@@ -64,7 +66,7 @@ class MembersSoak : public ::testing::Test {
       step(fmt::format("node {} dies: {} are left", victim, alive.size()),
            [&] { cluster_.stop(victim, SIGKILL); });
       if (alive.size() == 3) {
-        step("the dead ones count no more", [&] {
+        step("the dead nodes are demoted", [&] {
           EXPECT_TRUE(wait_until([&] { return all_voters(cluster_, alive.front()).size() == 3; }));
         });
       }
@@ -75,9 +77,8 @@ class MembersSoak : public ::testing::Test {
           cluster_.start(node);
         }
       }
-      for (const int node : cluster_.ids()) {
-        wait_until_voter(cluster_, node);
-      }
+      // Ask a survivor, because a restarted node's log may still end with the former five voters.
+      EXPECT_TRUE(wait_until([&] { return healthy_voters(cluster_, alive.front()).size() == 5; }));
     });
   }
 

@@ -279,6 +279,11 @@ void Cluster::change_all_addresses() {
   }
 }
 
+void Cluster::change_peer_address(int node) {
+  base::ensure(!is_running(node), "the address of a running node does not change");
+  options_.addresses[index(node)].peer.port = free_port();
+}
+
 client::ClientOptions Cluster::client_options(const std::vector<int>& nodes) const {
   client::ClientOptions options;
   for (const int node : nodes.empty() ? ids() : nodes) {

@@ -89,6 +89,8 @@ class Cluster {
   [[nodiscard]] std::string log(int node) const;
   // Assigns new ports to every node. No node may be running.
   void change_all_addresses();
+  // Gives a stopped node a new peer port.
+  void change_peer_address(int node);
 
   // These create options or a client that uses only `nodes`, or all nodes if the list is empty. The client
   // has no session token yet.

@@ -51,18 +51,20 @@ void run_admin_operation(const Cluster& cluster, int node, std::vector<std::stri
   words.insert(words.end(), {"--data", cluster.data_folder(node).string()});
   CliResult result;
   bool may_have_succeeded = false;
-  const auto is_already_removed = [&] {
-    return may_have_succeeded && result.err.contains("is not a member of this cluster");
+  const std::string error_if_repeated =
+      words[1] == "add" ? "is already a member" : "is not a member of this cluster";
+  const auto has_succeeded_earlier = [&] {
+    return may_have_succeeded && result.err.contains(error_if_repeated);
   };
   EXPECT_TRUE(wait_until(
       [&] {
         result = cli.run(words);
         may_have_succeeded = may_have_succeeded || result.exit_code == kUnknownOutcomeExitCode;
-        return result.exit_code == 0 || is_already_removed();
+        return result.exit_code == 0 || has_succeeded_earlier();
       },
       kAdminRetryTimeout))
       << result.err;
-  if (!is_already_removed()) {
+  if (!has_succeeded_earlier()) {
     EXPECT_THAT(result.out, ::testing::HasSubstr(expected_output));
   }
 }

@@ -24,7 +24,7 @@ void wipe_and_restart(Cluster& cluster, int node);
 
 // Runs `parley cluster <words>` through the admin socket of `node`, and retries for up to a minute while the
 // command fails. Fails the test unless the output contains `expected_output`. If an attempt had an unknown
-// outcome, a later "is not a member" error also counts as success, because that attempt removed the node.
+// outcome, a later error also counts as success if it says that the node is already added or removed.
 void run_admin_operation(const Cluster& cluster, int node, std::vector<std::string> words,
                          const std::string& expected_output);
 
