@@ -1,3 +1,6 @@
+#include <fmt/format.h>
+
+#include "base/crc32c.h"
 #include "tests/importer/importer_fixture.h"
 
 namespace parley::importer {
@@ -115,6 +118,14 @@ TEST_F(MattermostTest, PostOfAWebhookBelongsToABotAndKeepsTheKeyOfTheWebhooksCre
             "");
   EXPECT_EQ(transcript(), Texts({"jenkins-bot: a", "webhook-bot: b"}));
   EXPECT_EQ(messages_.at(0).key, "1:ann");
+}
+
+// Earlier releases attributed these posts to ann. A repeated import must find them under the same keys.
+TEST_F(MattermostTest, KeyOfAWebhooksPostInASharedMillisecondDoesNotDependOnTheBot) {
+  ASSERT_EQ(read_records(post(R"("create_at": 1, "message": "a")") +
+                         post(R"("create_at": 1, "message": "b", "props": {"from_webhook": "true"})")),
+            "");
+  EXPECT_EQ(messages_.at(1).key, fmt::format("1:ann#{:08x}", base::crc32c("ann\n\nb")));
 }
 
 TEST_F(MattermostTest, DirectConversationIsIdentifiedByItsSetOfPeople) {

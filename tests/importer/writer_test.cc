@@ -179,25 +179,39 @@ TEST_F(Writer, OlderExportAddsNobodyToAPrivateArchiveWithLaterMessages) {
   EXPECT_EQ(reported(Reason::members_not_added), (Subjects{{"ann in #hr", 1}}));
 }
 
+// Returns a Parley export of the room "hr", which hides its past. Bob has written all messages. If ann is a
+// member, she sees those after the id 50.
+FileContents export_with_hidden_past(bool has_ann, const std::vector<int>& message_ids) {
+  FileContents files = {
+      {"parley-export.json", R"({"version": 1, "people": 2, "conversations": 1})"},
+      {"people.jsonl", R"({"id": "1", "name": "ann", "status": "active"}
+                          {"id": "2", "name": "bob", "status": "active"})"},
+      {"conversations.jsonl", fmt::format(R"({{"id": "3", "kind": "public", "name": "hr", "hidesPast": true,
+                                              "members": [{{"personId": "2"}}{}]}})",
+                                          has_ann ? R"(, {"personId": "1", "visibleAfter": "50"})" : "")}};
+  for (const int id : message_ids) {
+    files["messages.jsonl"] += fmt::format(R"({{"id": "{0}", "conversationId": "3", "authorId": "2", )"
+                                           R"("text": "m{0}", "sentAt": "2026-01-31T09:30:00.000Z"}})"
+                                           "\n",
+                                           id);
+  }
+  return files;
+}
+
 TEST_F(Writer, HiddenPastStaysHiddenIfTheSourceHasErasedItSinceAnEarlierImport) {
-  const auto import_room = [this](const std::string& members, const std::vector<int>& message_ids) {
-    files = {
-        {"parley-export.json", R"({"version": 1, "people": 2, "conversations": 1})"},
-        {"people.jsonl", R"({"id": "1", "name": "ann", "status": "active"}
-                                 {"id": "2", "name": "bob", "status": "active"})"},
-        {"conversations.jsonl",
-         R"({"id": "3", "kind": "public", "name": "hr", "hidesPast": true, "members": [)" + members + "]}"}};
-    for (const int id : message_ids) {
-      files["messages.jsonl"] += fmt::format(R"({{"id": "{0}", "conversationId": "3", "authorId": "2", )"
-                                             R"("text": "m{0}", "sentAt": "2026-01-31T09:30:00.000Z"}})"
-                                             "\n",
-                                             id);
-    }
-    return run();
-  };
-  ASSERT_EQ(import_room(R"({"personId": "2"})", {10, 20}), "");
-  ASSERT_EQ(import_room(R"({"personId": "2"}, {"personId": "1", "visibleAfter": "50"})", {60}), "");
+  files = export_with_hidden_past(false, {10, 20});
+  ASSERT_EQ(run(), "");
+  files = export_with_hidden_past(true, {60});
+  ASSERT_EQ(run(), "");
   EXPECT_EQ(texts("hr"), Texts{"m60"});
+}
+
+TEST_F(Writer, HiddenPastStaysHiddenIfAnOlderExportAddsItLater) {
+  files = export_with_hidden_past(false, {60});
+  ASSERT_EQ(run(), "");
+  files = export_with_hidden_past(true, {10, 20, 60, 70});
+  ASSERT_EQ(run(), "");
+  EXPECT_EQ(texts("hr"), Texts{"m70"});
 }
 
 TEST_F(Writer, PrivateRoomThatEveryoneHasLeftIsNotRevived) {

@@ -164,7 +164,7 @@ class ImportRun {
     if (history_.report().findings().contains(importer::Reason::history_archived)) {
       steps.emplace_back(
           "Some history went into archives. If an archive's members are missing from the existing room with "
-          "the same name, they can join that room, or a member can add them.");
+          "the same name, an owner of that room can add them.");
     }
     if (node_->is_registration_open().value_or(false)) {
       steps.push_back(fmt::format(

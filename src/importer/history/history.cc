@@ -54,8 +54,12 @@ Result<bool> History::store_unless_copy(Message& message) {
     return std::unexpected(earlier.error());
   }
   const auto content_of = [this](const Message& each) {
-    std::string content =
-        fmt::format("{}\n{}\n{}", directory_.at(each.author).key, each.thread_key, each.text);
+    // If the key names an author, use that one, even if the message was attributed to a bot instead. The
+    // checksum below then matches the one from an import by an earlier release.
+    const std::string author = directory_.message_keys_name_authors()
+                                   ? each.key.substr(each.key.find(':') + 1)
+                                   : directory_.at(each.author).key;
+    std::string content = fmt::format("{}\n{}\n{}", author, each.thread_key, each.text);
     for (const File& file : each.files) {
       content += fmt::format("\n{} {}", file.name, file.size_bytes);
     }

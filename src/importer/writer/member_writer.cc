@@ -23,16 +23,17 @@ MemberWriter::MemberWriter(const WriterContext& context, const Placement& placem
       conversation_(context.directory.at(conversation)),
       title_(context.directory.title(conversation)) {
   for (const auto& [person, sequence] : conversation_.visible_after) {
-    first_visible_keys_.try_emplace(sequence);
+    boundaries_.try_emplace(sequence);
   }
 }
 
 void MemberWriter::observe(const Message& message) {
   newest_message_unix_ms_ = std::max(newest_message_unix_ms_, message.sent_at_unix_us / 1'000);
-  for (auto bound = std::make_reverse_iterator(first_visible_keys_.lower_bound(message.sequence));
-       bound != first_visible_keys_.rend() && bound->second.empty(); ++bound) {
-    bound->second = message.key;
+  for (auto boundary = std::make_reverse_iterator(boundaries_.lower_bound(message.sequence));
+       boundary != boundaries_.rend() && boundary->second.first_visible_key.empty(); ++boundary) {
+    boundary->second = {.last_hidden_key = previous_key_, .first_visible_key = message.key};
   }
+  previous_key_ = message.key;
 }
 
 Status MemberWriter::write(const Placement::Part& part) {
@@ -95,22 +96,30 @@ Result<std::vector<PersonId>> MemberWriter::not_yet_added(const std::vector<Pers
   return people;
 }
 
-// The result is derived from the first visible message, because the room can hold hidden messages that an
-// earlier import brought, and that the source chat has erased since.
+// Both sides of the boundary count. The room can hold hidden messages that the source chat has erased since
+// an earlier import, so everything before the first visible message is hidden. And if an older export is
+// imported after a newer one, its hidden messages get higher ids than the visible ones.
 Result<chat::MessageId> MemberWriter::hidden_up_to(PersonId person) {
   const auto bound = conversation_.visible_after.find(person);
   if (bound == conversation_.visible_after.end()) {
     return chat::MessageId();
   }
-  const std::string& key = first_visible_keys_.at(bound->second);
-  if (key.empty()) {
+  const Boundary& boundary = boundaries_.at(bound->second);
+  if (boundary.first_visible_key.empty()) {
     return kAllExistingMessages;
   }
-  const auto item = context_.destination.look_up_one(placement_.message_scope(), to_import_key(key));
-  if (!item) {
-    return std::unexpected(item.error());
+  std::vector<std::string> keys = {to_import_key(boundary.first_visible_key)};
+  if (!boundary.last_hidden_key.empty()) {
+    keys.push_back(to_import_key(boundary.last_hidden_key));
   }
-  return item->id == 0 ? kAllExistingMessages : chat::MessageId(item->id - 1);
+  const auto items = context_.destination.look_up(placement_.message_scope(), keys);
+  if (!items) {
+    return std::unexpected(items.error());
+  }
+  const std::uint64_t first_visible = items->front().id;
+  const std::uint64_t last_hidden = items->size() > 1 ? items->back().id : 0;
+  return first_visible == 0 ? kAllExistingMessages
+                            : chat::MessageId(std::max(first_visible - 1, last_hidden));
 }
 
 Status MemberWriter::add(chat::RoomId room, std::span<const PersonId> people) {

@@ -17,12 +17,19 @@ class MemberWriter {
  public:
   MemberWriter(const WriterContext& context, const Placement& placement, ConversationId conversation);
 
-  // Call this for each message, in order. In a room that hides its past, these calls find the first message
-  // that each member may see.
+  // Call this for each message, in order. In a room that hides its past, these calls find where each
+  // member's hidden past ends.
   void observe(const Message& message);
   [[nodiscard]] Status write(const Placement::Part& part);
 
  private:
+  // The keys of the export's messages on both sides of a boundary. Both are empty until a visible message has
+  // been observed.
+  struct Boundary {
+    std::string last_hidden_key;
+    std::string first_visible_key;
+  };
+
   // Returns the candidates whom no import has added to the room yet, owners first.
   [[nodiscard]] Result<std::vector<PersonId>> not_yet_added(const std::vector<PersonId>& candidates,
                                                             chat::RoomId room);
@@ -35,9 +42,9 @@ class MemberWriter {
   const Conversation& conversation_;
   std::string title_;
   std::int64_t newest_message_unix_ms_ = 0;  // Among the conversation's messages in this export.
-  // For each value of Conversation::visible_after, the key of the first message after that value, or an empty
-  // string if the export has no such message.
-  std::map<std::int64_t, std::string> first_visible_keys_;
+  std::string previous_key_;                 // The key of the last message that was observed.
+  // One entry for each value of Conversation::visible_after.
+  std::map<std::int64_t, Boundary> boundaries_;
 };
 
 }  // namespace parley::importer
