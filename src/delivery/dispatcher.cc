@@ -194,8 +194,8 @@ void Dispatcher::update_receivers(const std::vector<chat::Receiver>& receivers) 
     if (known == receivers_.end()) {
       add_receiver(receiver, base::Position());
     } else if (Slot& slot = known->second; slot.queue.receiver().version != receiver.version) {
-      // The receiver may have been enabled again. Unless the positions are saved soon, a new leader would
-      // scan the messages that it missed meanwhile, and deliver them.
+      // A hook may have been enabled again. Unless the positions are saved soon, a new leader would scan and
+      // deliver the messages that were sent while the hook was disabled.
       unsaved_ = Unsaved::urgent_changes;
       slot.queue.set_receiver(receiver);
       schedule(slot);

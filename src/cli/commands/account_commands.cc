@@ -95,7 +95,9 @@ ExitCode register_account(CliContext& context, const std::string& name, const st
   }
   if (auto* const unknown = std::get_if<client::Unknown>(&outcome);
       unknown != nullptr && unknown->error.reason == "REQUEST_ID_REUSED") {
-    unknown->error.message = "The account may exist with the password that you entered the first time.";
+    unknown->error.message =
+        "The account may exist with the password that you entered the first time. Use that password when you "
+        "retry or log in.";
   }
   const ExitCode code = context.finish_write(outcome, [&context](const v1::CreateAccountResponse& response) {
     print_line(fmt::format("registered {}", base::escape_line(response.account().name())));

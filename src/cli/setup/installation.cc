@@ -216,8 +216,8 @@ class Installation {
   // that were copied to this machine usually belong to root, and the node must own them to add further
   // backups. All of these must hold:
   // - The folder is also the location for new backups.
-  // - The restore is real, or the folder is the default one. In a rehearsal, the real cluster may be using
-  //   any other folder.
+  // - The restore is not a rehearsal, or the folder is the default backup folder. During a rehearsal, the
+  //   original cluster may still be using a folder that is not the default.
   // - The folder holds nothing but a backup repository.
   [[nodiscard]] bool takes_over_backup_folder() const {
     const std::string backups = backup_folder_of(plan_.settings);

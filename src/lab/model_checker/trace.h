@@ -9,8 +9,9 @@
 
 namespace parley::lab::model_checker {
 
-// Adds the deliveries that the search omitted because they only produce a response, and replays the path on
-// three new cores, without any reduction or memoized transition. Stops the process if the path delivers a
+// Returns every step of `path`, with a description of its effect. The search skips the arrival of a Raft
+// message whose only effect is a response, so this function first inserts those steps. It then replays the
+// path on three new Raft cores, without the search's shortcuts. Stops the process if the path delivers a
 // message that these cores did not send, because the model checker itself is then wrong.
 [[nodiscard]] std::vector<TraceStep> trace_of(ClusterModel& model, std::span<const Step> path);
 

@@ -40,8 +40,8 @@ class SimulatedServer {
   const Protocol& protocol_;
   SimulatedNetwork& network_;
   std::unique_ptr<SQLite::Database> database_;
-  // Lets the simulator read the database. It is null until the first start, because creating it creates the
-  // tables, and the replica must find an empty database at its first start.
+  // Lets the simulator read the database. This pointer is null until the first start, because a ChatStore
+  // creates its tables, and the replica must find an empty database at its first start.
   std::unique_ptr<ChatStore> inspected_store_;
   std::unique_ptr<Replica> replica_;
 };

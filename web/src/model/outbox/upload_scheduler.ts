@@ -29,7 +29,8 @@ interface UploadContext {
 }
 
 export class UploadScheduler {
-  // Upload progress by entry key. It is updated in every tab.
+  // For each message in the outbox, by its key, how many bytes of its files have been uploaded. The tab that
+  // uploads reports its progress to the other tabs, so that every tab can show it.
   readonly sentBytes = signal<ReadonlyMap<string, number>>(new Map());
   readonly #running = new Map<string, AbortController>();
   readonly #uploader: ChunkUploader;
