@@ -59,9 +59,9 @@ struct Outcome {
 [[nodiscard]] Outcome classify(const outbound::Result& result, std::int64_t now_unix_s);
 
 // Returns the message with which a bot replied: a JSON object in the format of incoming webhooks, or a body
-// of the type text/markdown. Returns nullopt for a response such as "OK" or {"success": true}, with which a
-// receiver only acknowledges the call. Returns a Refusal if the body begins like a JSON object but is not a
-// valid payload. A refused reply does not make the delivery a failure.
+// of the type text/markdown. Returns nullopt if the status is not 2xx, and for a response such as "OK" or
+// {"success": true}, with which a receiver only acknowledges the call. Returns a Refusal if the body begins
+// like a JSON object but is not a valid payload. A refused reply does not make the delivery a failure.
 [[nodiscard]] std::expected<std::optional<Message>, Refusal> read_reply(const outbound::Response& response,
                                                                         const IdResolver& resolver = {});
 

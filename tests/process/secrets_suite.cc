@@ -27,7 +27,8 @@ std::string read_file(const std::filesystem::path& path) {
   return text.str();
 }
 
-// Decodes unpadded base64url. Returns an empty string if `text` is invalid.
+// Decodes unpadded base64url. Returns an empty string if `text` contains a character outside the base64url
+// alphabet. The length is not checked, and leftover bits are dropped.
 std::string decode_base64url(const std::string& text) {
   static constexpr std::string_view kAlphabet =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";

@@ -21,7 +21,7 @@
 namespace parley::chat {
 
 // Records a failed login. It is proposed instead of the command that the correct password would have
-// produced, and carries that command's request key and principal. Correct and wrong passwords thus both go
+// produced, and carries that command's request id and principal. Correct and wrong passwords thus both go
 // through the log, and a caller cannot learn that a password was wrong before the failure is counted (rule
 // 18).
 struct WrongPassword {
@@ -105,7 +105,9 @@ struct MakeLink {
   std::optional<AccountRef> reset_account;
   std::uint32_t uses = 1;
   std::uint32_t days = 1;
-  std::vector<RoomId> rooms;  // The rooms that each invited account joins.
+  // The rooms that each invited account joins. A room is skipped if the join is not possible at that time,
+  // for example because the room is archived or full.
+  std::vector<RoomId> rooms;
 
   using Fields =
       FieldList<Field<1, &MakeLink::request>, Field<2, &MakeLink::principal>, Field<3, &MakeLink::origin>,

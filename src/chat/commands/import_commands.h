@@ -39,7 +39,7 @@ struct ImportAccount {
 
   std::string key;
   std::uint32_t fingerprint = 0;
-  // The account to link the key to. If set, the remaining fields have no effect.
+  // The account to link the key to. If set, the remaining fields have no effect, but must still be valid.
   AccountId existing;
   std::string name;             // The account name, in lower case.
   NormalizedName display_name;  // The display name, which may be empty.
@@ -72,7 +72,7 @@ struct LockForImport {
   std::uint32_t fingerprint = 0;
   // The position at which the conversation was last locked or unlocked, as the importer has read it. The
   // command does not lock the conversation if that position has changed, so that a delayed duplicate cannot
-  // lock the conversation again after the import.
+  // lock the conversation again after the import. Ignored if the key is new.
   Position lock_version;
   // The accounts of a direct conversation or a group, in id order. Empty for a room, which the remaining
   // fields describe.
@@ -81,7 +81,7 @@ struct LockForImport {
   std::string topic;
   bool by_invitation = false;  // Whether the room is private.
   bool hides_past = false;
-  bool is_archived = false;  // Whether the room stays read-only after the import.
+  bool is_archived = false;  // Whether a newly created room stays read-only after the import.
 
   using Fields = FieldList<Field<1, &LockForImport::key>, Field<2, &LockForImport::fingerprint>,
                            Field<3, &LockForImport::lock_version>, Field<4, &LockForImport::accounts>,
@@ -130,7 +130,7 @@ struct ImportedText {
 // The parts that most imported messages lack.
 struct ImportedDetails {
   // For a reply, the import key of the thread's first message. It is ignored unless that message is in the
-  // same conversation.
+  // same conversation and is not itself a reply in a thread.
   std::string thread_key;
   bool also_to_room = false;  // Whether a reply is also shown outside its thread.
   // The import key of the quoted message. It is ignored unless that message is in the same conversation.
@@ -141,7 +141,8 @@ struct ImportedDetails {
   bool is_pinned = false;
   // In a direct conversation, the account that has deleted the message from its own view.
   AccountId hidden_from;
-  // The accounts that the message mentions. Clients highlight the mentions, but nobody is notified.
+  // The accounts that the message mentions. Clients highlight the mentions, but nobody is notified. Ignored
+  // in a direct conversation.
   std::vector<AccountId> mentioned;
   std::vector<ImportedReaction> reactions;
   std::vector<FileId> files;  // Completely uploaded files that belong to the author.
@@ -247,8 +248,8 @@ struct UnlockAfterImport {
   bool operator==(const UnlockAfterImport&) const = default;
 };
 
-// Like CreateFile, but only the cluster's limit on file space applies. A repeated command creates a second
-// file, which expires unused.
+// Like CreateFile, but the only size limits are base::kMaxFileBytes and the cluster's limit on file space. A
+// repeated command creates a second file, which expires unused.
 struct ImportFile {
   static constexpr std::uint32_t kNumber = 66;
   static constexpr StateFormat kSinceFormat = StateFormat::eighth;

@@ -135,10 +135,11 @@ struct SetRecoveryCodes {
   }
 };
 
-// Exchanges a login ticket for a session. The service has verified the code or signature, and the state
-// machine ensures that each is used only once. A wrong code from an authenticator app is proposed too, with
-// neither a factor nor a recovery hash, so that it is counted before the caller learns the result. A ticket
-// from ApproveDeviceLogin needs no proof.
+// Exchanges a login ticket for a session. The service has verified the authenticator app's code or the
+// passkey's signature, whereas the state machine checks a recovery code itself. The state machine refuses a
+// code that was used before, and a passkey whose signature count has not risen, unless the stored count is 0.
+// A wrong code from an authenticator app is proposed too, with neither a factor nor a recovery hash, so that
+// it is counted before the caller learns the result. A ticket from ApproveDeviceLogin needs no proof.
 struct CompleteLogin {
   static constexpr std::uint32_t kNumber = 73;
   static constexpr StateFormat kSinceFormat = StateFormat::ninth;

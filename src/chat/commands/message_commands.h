@@ -33,7 +33,9 @@ struct SendMessage {
   // For a reply in a thread, the id of any message of that thread: the first message or a reply. Otherwise
   // none.
   MessageId thread;
-  // Whether a reply in a thread appears in the room or direct conversation as well.
+  // Whether a reply in a thread appears in the room or direct conversation as well. In a direct conversation
+  // the reply appears regardless of this field if the recipient has deleted the thread's first message, or if
+  // the state format is below 6.
   bool also_to_room = false;
   // The mentions that the proposing node found in the body. If the field is absent, the state machine scans
   // the body itself with find_mentions(). Ignored in a direct message.
@@ -116,7 +118,8 @@ struct ChangeMessage {
   MessageId message;
   MessageChange change{};
   std::string text;  // The new body for an edit, or the emoji for a reaction.
-  // The mentions in the new body. If absent, an edit keeps the message's mentions. Ignored for other changes.
+  // The mentions in the new body. If absent, an edit keeps the message's mentions. Ignored for other changes,
+  // and in a direct message.
   std::optional<Mentions> mentions;
 
   using Fields = FieldList<Field<1, &ChangeMessage::request>, Field<2, &ChangeMessage::principal>,

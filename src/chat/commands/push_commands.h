@@ -39,7 +39,8 @@ struct UnsubscribePush {
 };
 
 // Deletes a subscription or disables a hook. A node proposes this command when a push service or a hook's
-// server has responded that the URL is gone for good.
+// server has responded that the URL is gone for good, or when a subscription is bound to a replaced VAPID
+// key.
 struct EndReceiver {
   static constexpr std::uint32_t kNumber = 57;
   static constexpr StateFormat kSinceFormat = StateFormat::seventh;

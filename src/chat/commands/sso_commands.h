@@ -23,8 +23,9 @@ struct SsoProvider {
   std::string scopes;                // Further scopes, separated by spaces.
   std::string admission_rule;        // Decides who may log in. May be empty.
   std::string admin_rule;            // Decides who is an admin. May be empty.
-  bool skips_invitation = false;     // Whether new accounts need no invitation.
-  std::uint32_t session_hours = 0;   // The lifetime of a session from single sign-on.
+  // New accounts need no invitation if this is true or if `admission_rule` is set.
+  bool skips_invitation = false;
+  std::uint32_t session_hours = 0;  // The lifetime of a session from single sign-on.
 
   using Fields = FieldList<Field<1, &SsoProvider::issuer>, Field<2, &SsoProvider::client_id>,
                            Field<3, &SsoProvider::sealed_client_secret>, Field<4, &SsoProvider::label>,
@@ -59,8 +60,8 @@ struct SetSsoProvider {
   bool operator==(const SetSsoProvider&) const = default;
 };
 
-// Opens a session for an identity whose ID token the service has verified. Creates an account if the identity
-// has none.
+// Opens a session for an identity whose ID token the service has verified. If the identity has no account,
+// the command creates one or, if `link` is a reset link, links the identity to that link's account.
 struct LogInWithSso {
   static constexpr std::uint32_t kNumber = 76;
   static constexpr StateFormat kSinceFormat = StateFormat::ninth;

@@ -64,15 +64,15 @@ struct AddressedNotice {
   bool operator==(const AddressedNotice&) const = default;
 };
 
-// A scan ends early when it reaches one of these limits, so that it holds its read snapshot only briefly.
-// It always covers at least one send or edit.
+// A scan ends early when it reaches one of these limits, so that it holds its read snapshot only briefly. It
+// covers at least one send or edit if its range contains any.
 struct ScanLimits {
   std::size_t max_messages = 1'000;  // Counts sends and edits.
   // Counts the (message, account) and (message, hook) pairs for which a scan tests whether the message is
   // due. A scan checks this limit only between messages, so its last message can exceed it.
   std::size_t max_pairs = 50'000;
-  // The longest time between two sends of one scan. A notice expires as a whole, so its messages must be of
-  // similar age.
+  // The longest time between two sends of one scan, not counting imported messages. A notice expires as a
+  // whole, so its messages must be of similar age.
   std::int64_t max_time_span_ms = 3'600'000;
   bool operator==(const ScanLimits&) const = default;
 };
@@ -105,7 +105,8 @@ struct DuePush {
   std::string sender_display_name;  // May be empty.
   bool is_group = false;            // Whether the message's room is a group.
   std::uint32_t count = 1;          // The number of messages that the push announces.
-  // The number for the app's icon: the account's unread activity items and direct messages, and at least 1.
+  // The number for the app's icon: the account's unread activity items plus its unread direct messages. At
+  // most 1,000 direct messages are counted (base::kMaxUnreadCounted). If the sum is 0, the badge is 1.
   std::uint32_t badge = 1;
   std::optional<QuietHours> quiet_hours;
 };

@@ -28,7 +28,8 @@ std::string object_name(const std::string& folder, const ChunkObject& object) {
 
 std::string claims_prefix(const std::string& folder) { return fmt::format("{}/{}/", folder, kClaimsFolder); }
 
-// Returns nullopt for an object that Parley did not write. Such an object is never read or deleted.
+// Returns nullopt if the object's name does not have the form that object_name() produces. Listings of chunks
+// omit such an object, so it is neither read nor deleted.
 std::optional<ChunkObject> parse_object(const std::string& folder,
                                         const backup_repository::ListedObject& listed) {
   const std::string_view name = std::string_view(listed.name).substr(listed.name.rfind('/') + 1);

@@ -20,8 +20,8 @@ namespace parley::operations {
 
 // Makes sure that the store has `chunks`, which must be sorted, and returns the hashes of those whose local
 // copies may be deleted. Uploads each chunk that has no object of the right size above the deletion fence
-// (FileStorageRecord::deletion_fence). Stops at the first request to the store that fails, and leaves the
-// remaining chunks out of the result.
+// (FileStorageRecord::deletion_fence), or leaves the chunk out of the result if no node can supply it. Stops
+// at the first request to the store that fails, and leaves the remaining chunks out of the result.
 [[nodiscard]] std::vector<base::BlobHash> secure_chunks(FileCluster& cluster, const OpenStore& open,
                                                         const node::FileStorageView& view,
                                                         const std::vector<base::ReferencedBlob>& chunks);

@@ -41,7 +41,7 @@ class ForkGuard {
   // Makes has_waited() begin again with a new claim.
   void restart_wait() { waiting_since_unix_s_.reset(); }
   // Makes a claim on the first call, and returns whether kResponseTime has passed since then without a
-  // foreign claim.
+  // foreign claim. While has_found_fork() is true, it returns false and makes no claim.
   [[nodiscard]] base::Result<bool> has_waited(const ChunkStore& store);
   // Returns whether the store has no foreign claim now. A deletion needs has_waited(), and then this check
   // after the listing of the objects to delete.

@@ -11,8 +11,8 @@ namespace {
 constexpr std::chrono::seconds kProbeTimeout{5};
 constexpr std::chrono::minutes kProbeInterval{1};
 constexpr std::chrono::minutes kUploadProblemLifetime{10};
-// With this first delay, the pauses between the attempts of a request to an unreachable store add up to two
-// seconds.
+// S3Store makes up to five attempts at a request to an unreachable store, and triples the pause each time.
+// The four pauses therefore add up to two seconds: 50 + 150 + 450 + 1,350 ms.
 constexpr std::chrono::milliseconds kFirstStoreRetryDelay{50};
 
 node::Deadline probe_deadline() { return std::chrono::steady_clock::now() + kProbeTimeout; }

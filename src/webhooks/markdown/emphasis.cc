@@ -70,7 +70,7 @@ bool can_close_at(const MarkedLine& line, std::size_t at) {
 
 // Returns the part of `run` that emphasis markers can surround, which may be empty. If a marker is not
 // allowed at the start or the end of `run`, that boundary moves inwards to a space where one is allowed. It
-// stops only at spaces, so that a marker never lands inside a URL.
+// stops only at spaces, so that narrowing does not move a marker into a URL.
 ByteRange narrow_to_words(const MarkedLine& line, ByteRange run, bool follows_marker) {
   ByteRange words = run;
   const auto is_start = [&](std::size_t at) {

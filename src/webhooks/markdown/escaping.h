@@ -22,7 +22,8 @@ inline constexpr std::string_view kBacktickSubstitute = "\u02cb";
 [[nodiscard]] bool may_need_escaping(std::string_view line);
 
 // Returns the text of `line`, in which no literal byte can start or end formatting, a named link or a
-// mention. A URL in literal text remains a working link.
+// mention. A URL in literal text normally stays unchanged, but escaping can insert a word joiner into it, for
+// example after an "@" in a URL that also contains non-ASCII characters.
 [[nodiscard]] std::string escape_literals(const MarkedLine& line);
 
 }  // namespace parley::webhooks

@@ -66,8 +66,8 @@ std::string encode_destination(std::string_view url) {
   return encoded;
 }
 
-// A label may contain brackets only in pairs, as in "[FIRING:2] DiskFull". Otherwise all of them are replaced
-// by their full-width forms.
+// A label may contain brackets only in pairs, as in "[FIRING:2] DiskFull", and nested at most four deep.
+// Otherwise all of its brackets are replaced by their full-width forms.
 std::string with_safe_brackets(std::string_view label) {
   constexpr int kDeepestBrackets = 4;
   int depth = 0;
@@ -88,7 +88,8 @@ void append_named_link(MarkedLine& line, std::string_view label, const std::stri
   line.append("](" + destination + ")", {.is_attached = true, .style = style});
 }
 
-// Whether the web app is certain to detect all of `url` as a link if the URL had a space on each side.
+// Whether `url` is simple enough for the web app to detect all of it as a link when it stands between spaces.
+// The host and port are not validated, so the web app may still reject the URL and show it as text.
 bool is_detected_as_link(std::string_view url) {
   return starts_with_web_scheme(url) && (is_alphanumeric(url.back()) || url.back() == '/') &&
          std::ranges::all_of(url, [](char c) { return is_name_character(c) || is_one_of(c, ":/?#&=%+~"); }) &&

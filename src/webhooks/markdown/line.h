@@ -8,7 +8,7 @@
 
 namespace parley::webhooks {
 
-// Returns the Markdown for `spans`, which must be valid UTF-8, without line breaks.
+// Returns the Markdown for `spans`. Their text must be valid UTF-8 and must not contain line breaks.
 [[nodiscard]] std::string render_line(std::span<const Span> spans);
 
 }  // namespace parley::webhooks

@@ -30,7 +30,8 @@ std::string clean_text(std::string_view bytes) {
   return text;
 }
 
-// Returns at most `max_bytes` of `text`. The cut is at the end of a line if possible, or else of a word.
+// Returns at most `max_bytes` of `text`. The cut is at the end of a line, or else of a word, within
+// kLongestRetreatBytes of the limit. If there is neither, the cut follows the last whole character that fits.
 std::string_view cut_at_boundary(std::string_view text, std::size_t max_bytes) {
   if (text.size() <= max_bytes) {
     return text;

@@ -33,7 +33,7 @@ struct LinePrefix {
 // blank lines at both ends of the message.
 class MarkdownWriter {
  public:
-  // `max_bytes` must leave space for kCutNotice.
+  // `max_bytes` must leave space for kCutNotice and the two line breaks before it.
   explicit MarkdownWriter(std::size_t max_bytes = base::kMaxBodyBytes);
 
   // Appends to the current line. A line break starts a new line, except in a link, where it becomes a space.

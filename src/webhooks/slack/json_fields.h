@@ -18,7 +18,8 @@ using Json = nlohmann::json;
 // Returns a string, number or boolean as text.
 [[nodiscard]] std::string text_member(const Json& object, const char* name);
 
-// Accepts true and false, 1 and 0, and those values as strings.
+// Returns true for true, 1, "true" and "1". Returns `if_absent` if text_member() gives an empty string, and
+// false for any other value.
 [[nodiscard]] bool flag_member(const Json& object, const char* name, bool if_absent = false);
 
 [[nodiscard]] std::span<const Json> list_member(const Json& object, const char* name);

@@ -39,7 +39,8 @@ struct DateReference {
 };
 
 // Formats the date in UTC. Slack uses each reader's time zone, but a stored message is the same for everyone.
-// Returns the text `date.fallback` if the time, or a token in `date.format`, is not valid.
+// If the time or `date.format` is empty or invalid, the text is `date.fallback`, or `date.unix_s` if there is
+// no fallback.
 [[nodiscard]] Span date_reference(const DateReference& date);
 
 // Converts a reference in mrkdwn, given as the text between "<" and ">". Returns nullopt if that text is not
