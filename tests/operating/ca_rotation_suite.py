@@ -3,6 +3,7 @@
 import json
 import os
 import pty
+import re
 import shutil
 import signal
 import ssl
@@ -11,6 +12,13 @@ import unittest
 
 from ca_rotation_fixture import RotationTest
 from fixtures import BUILD, TIMEOUT_S, register, send, wait_until
+
+# The errors with which `cluster remove` can end during an election or just after it.
+ELECTION_ERRORS = "cannot reach a leader|leader change is in progress|would have no majority|did not see it finish"
+
+
+class RemovalDisturbed(AssertionError):
+    """An election made `cluster remove` fail before the command reached the CA rotation."""
 
 
 class CaRotation(RotationTest):
@@ -28,6 +36,13 @@ class CaRotation(RotationTest):
         key_line = (self.folder / "tls1/authority.key").read_bytes().splitlines()[2]
         for file in [*self.folder.glob("n?.log"), *self.folder.glob("n?/**/*")]:
             self.assertFalse(file.is_file() and key_line in file.read_bytes(), file)
+
+    def wait_for_rotation(self, node: int) -> dict:
+        """Returns the result of `rotate-ca --wait`. Retries the command if it starts during a long election."""
+        def attempt() -> subprocess.CompletedProcess[str] | None:
+            done = self.run_program(BUILD / "parley", "--json", "--timeout", 100, "cluster", "rotate-ca", "--wait", "--data", f"n{node}")
+            return None if "NO_LEADER" in done.stderr else done
+        return json.loads(self.checked_output(wait_until(attempt, "a leader"), 0))
 
     def test_rotation_resumes_after_crashes_and_new_machines_wait_for_it(self) -> None:
         cluster = self.start_cluster(3)
@@ -55,9 +70,11 @@ class CaRotation(RotationTest):
 
         obstacle.rmdir()
         cluster.start_node(3)
-        result = json.loads(self.parley("--json", "--timeout", 100, "cluster", "rotate-ca", "--wait", "--data", "n3"))
+        result = self.wait_for_rotation(3)
         self.assertEqual(result["phase"], "CA_ROTATION_PHASE_FINISHED")
         self.expect_only_new_ca(cluster, [1, 2, 3])
+        # Node 1 refuses all join tokens until it has applied the end of the rotation, which an election can delay.
+        self.wait_for_rotation(1)
         # A join token consists of the CA's fingerprint and a secret. The secret of a token from before the rotation
         # must be refused even if it is combined with the new CA's fingerprint.
         peer = f"127.0.0.1:{cluster.peer[1]}"
@@ -68,17 +85,38 @@ class CaRotation(RotationTest):
         cluster.start_node(4)
 
     def test_remove_offers_the_rotation(self) -> None:
+        try:
+            self.check_remove_offers_the_rotation()
+        except RemovalDisturbed:
+            # The node may be gone, so the removal cannot be repeated. Start over with a new cluster.
+            self.doCleanups()
+            self.setUp()
+            self.check_remove_offers_the_rotation()
+
+    def check_remove_offers_the_rotation(self) -> None:
         cluster = self.start_cluster(4)
+        first_term = cluster.metric(1, "parley_term")
         token = register(cluster)
+
+        def expect_success(code: int, errors: str) -> None:
+            if code != 0 and re.search(ELECTION_ERRORS, errors):
+                send(cluster, token, ["waits for the end of the election"])
+                if cluster.metric(1, "parley_term") > first_term:
+                    raise RemovalDisturbed(errors)
+            self.assertEqual(code, 0, errors)
+
         remove = [BUILD / "parley", "--timeout", "60", "cluster", "remove", "--force", "--data", self.folder / "n1"]
         self.assertIn("on another machine", self.command(*remove, 1, "--rotate-ca", code=1))
-        hinted = subprocess.run([*remove, "4"], input="y\n", capture_output=True, text=True, timeout=TIMEOUT_S, check=True)
+        hinted = subprocess.run([*remove, "4"], input="y\n", capture_output=True, text=True, timeout=TIMEOUT_S)
+        expect_success(hinted.returncode, hinted.stderr)
         self.assertRegex(hinted.stdout, r"^removed node 4; [^\n]*\n$")
         self.assertIn("parley cluster rotate-ca", hinted.stderr)
         self.assertTrue(self.accepts_peer_from(cluster, 1, "tls"))
 
         send(cluster, token, ["waits for a leader, in case node 4 was the leader"])
-        self.assertIn("every node refuses the old key", self.command(*remove, 3, "--rotate-ca"))
+        rotated = self.run_program(*remove, 3, "--rotate-ca")
+        expect_success(rotated.returncode, rotated.stderr)
+        self.assertIn("every node refuses the old key", rotated.stdout)
         self.expect_only_new_ca(cluster, [1, 2])
         self.assertEqual((self.folder / "tls3/authority.key").read_text(), (self.folder / "tls/authority.key").read_text())
 
@@ -86,8 +124,10 @@ class CaRotation(RotationTest):
         self.addCleanup(os.close, keyboard)
         self.addCleanup(os.close, terminal)
         os.write(keyboard, b" Yes\n")
-        subprocess.run([*remove, "2"], stdin=terminal, stdout=terminal, stderr=terminal, timeout=TIMEOUT_S, check=True)
-        self.assertIn(b"Replace the CA now? [y/N]", os.read(keyboard, 65_536))
+        asked = subprocess.run([*remove, "2"], stdin=terminal, stdout=terminal, stderr=terminal, timeout=TIMEOUT_S)
+        screen = os.read(keyboard, 65_536).decode(errors="replace")
+        expect_success(asked.returncode, screen)
+        self.assertIn("Replace the CA now? [y/N]", screen)
         self.assertFalse(self.accepts_peer_from(cluster, 1, "tls2"))
 
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests nodes that are set up as the manual says: joining, lost data folders, changed addresses, and status figures."""
 import json
+import re
 import shutil
 import ssl
 import subprocess
@@ -104,11 +105,20 @@ class Membership(ProgramTest):
         cluster = self.cluster(5)
         cluster.start()
         data = ["--data", cluster.data_folder(1)]
+
+        def remove_as_leader(node: int) -> subprocess.CompletedProcess[str]:
+            wait_until(lambda: f"node {node} is now the leader" in self.parley(
+                "cluster", "transfer", node, *data, code=None), f"node {node} leads")
+            return self.run_program(BUILD / "parley", "--timeout", 60, "cluster", "remove", "--force", "--keep-ca", node, *data)
+
         for leader in (5, 4, 3, 2):
-            wait_until(lambda leader=leader: f"node {leader} is now the leader" in self.parley(
-                "cluster", "transfer", leader, *data, code=None), f"node {leader} leads")
-            self.assertIn(f"removed node {leader}; {leader - 1} voter",
-                          self.parley("--timeout", 60, "cluster", "remove", "--force", "--keep-ca", leader, *data))
+            # A removal is refused during an election, and until enough followers have responded to the new leader. Only
+            # those refusals are retried. An unknown outcome is the failure that this test looks for.
+            for _ in range(3):
+                done = remove_as_leader(leader)
+                if not re.search("cannot reach a leader|leader change is in progress|would have no majority", done.stderr):
+                    break
+            self.assertIn(f"removed node {leader}; {leader - 1} voter", self.checked_output(done, 0))
             self.assertEqual(cluster.running.pop(leader).wait(TIMEOUT_S), 0)
 
     def assert_no_warning(self, machines: Machines) -> None:

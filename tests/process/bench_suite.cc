@@ -5,10 +5,13 @@
 #include <google/protobuf/util/json_util.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstdint>
+#include <filesystem>
 #include <fstream>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -27,9 +30,10 @@ using ::testing::IsEmpty;
 
 // The timeout of the CLI's calls. It is generous, because the machine may be busy.
 constexpr const char* kTimeout_s = "60";
-// The benchmark needs fewer log entries than this to create its accounts. Once the log has grown by this
-// many entries, the benchmark is therefore sending messages.
-constexpr std::uint64_t kSetupEntries = 100;
+// Once the log has grown by this many entries, the benchmark has created its accounts and received an
+// acknowledgement. Each of its 64 clients waits for one before it sends again, but an election can put a
+// client's first message into the log more than once.
+constexpr std::uint64_t kEntriesUntilAck = 300;
 
 // Parses one JSON object that `parley bench` printed.
 class BenchResult {
@@ -73,11 +77,34 @@ class BenchSuite : public ::testing::Test {
     return status ? status->applied_index() : 0;
   }
 
-  [[nodiscard]] BenchResult bench(std::vector<std::string> arguments) const {
+  // Waits until no election is in progress, and returns the leader's term.
+  [[nodiscard]] std::uint64_t leader_term() {
+    v1::GetStatusResponse status;
+    EXPECT_TRUE(wait_until([&] {
+      status = cluster_.status(cluster_.wait_for_leader()).value_or(v1::GetStatusResponse());
+      return status.leader_id() != 0;
+    }));
+    return status.term();
+  }
+
+  // Runs a short benchmark. Repeats it once if an election lasted for the whole measurement, or made the
+  // benchmark print a notice about a retry.
+  [[nodiscard]] CliResult run_despite_election(const std::vector<std::string>& arguments) {
+    const std::uint64_t term = leader_term();
+    CliResult result = ann_.run(arguments);
+    const bool was_disturbed = result.err.contains("nothing was acknowledged") ||
+                               (result.exit_code == 0 && result.err.contains("outcome unknown, retrying"));
+    if (was_disturbed && leader_term() != term) {
+      result = ann_.run(arguments);
+    }
+    return result;
+  }
+
+  [[nodiscard]] BenchResult bench(std::vector<std::string> arguments) {
     arguments.insert(arguments.begin(), "bench");
     arguments.insert(arguments.end(),
                      {"--seconds", "1", "--warmup", "0.2", "--json", "--timeout", kTimeout_s});
-    const CliResult result = ann_.run(arguments);
+    const CliResult result = run_despite_election(arguments);
     EXPECT_EQ(result.exit_code, 0) << result.err;
     EXPECT_TRUE(is_json_object(result.out)) << result.out;
     BenchResult measured(result.out);
@@ -104,7 +131,7 @@ TEST_F(BenchSuite, MeasuresSends) {
   const BenchResult steady = bench({"send", "--rate", "100"});
   EXPECT_EQ(steady.number("rate_per_s"), 100);
   const CliResult as_text =
-      ann_.run({"bench", "send", "--seconds", "0.5", "--warmup", "0", "--timeout", kTimeout_s});
+      run_despite_election({"bench", "send", "--seconds", "0.5", "--warmup", "0", "--timeout", kTimeout_s});
   EXPECT_EQ(as_text.exit_code, 0) << as_text.err;
   EXPECT_THAT(as_text.out, HasSubstr("send: 64 clients at 3 of 3 nodes, 200 bytes per message, "));
   EXPECT_THAT(as_text.err, IsEmpty());
@@ -134,7 +161,7 @@ TEST_F(BenchSuite, CtrlCPrintsResultAndDeletesAccounts) {
   const std::uint64_t before = applied();
   const CliResult result = ann_.run_signalled(
       {"bench", "send", "--warmup", "0", "--seconds", "100", "--json", "--timeout", kTimeout_s}, SIGINT,
-      [&] { return applied() > before + kSetupEntries; });
+      [&] { return applied() > before + kEntriesUntilAck; });
   EXPECT_EQ(result.exit_code, 0) << result.err;
   const BenchResult measured(result.out);
   EXPECT_GT(measured.number("acknowledged"), 0);
@@ -150,7 +177,7 @@ TEST_F(BenchSuite, BurstOfSignalsStillDeletesAccounts) {
       {"env", "XDG_CONFIG_HOME=" + home.path().string(), program("parley").string(), "--servers",
        cluster_.servers(), "--timeout", kTimeout_s, "bench", "send", "--warmup", "0", "--seconds", "100"},
       output);
-  ASSERT_TRUE(wait_until([&] { return applied() > before + kSetupEntries; }));
+  ASSERT_TRUE(wait_until([&] { return applied() > before + kEntriesUntilAck; }));
   for (const int signal : {SIGINT, SIGHUP, SIGTERM, SIGINT}) {
     sends.send_signal(signal);
   }
@@ -166,19 +193,37 @@ TEST_F(BenchSuite, FailoverReportNamesOldAndNewLeader) {
     all << std::ifstream(output).rdbuf();
     return all.str();
   };
-  const std::uint64_t before = applied();
-  Process failover(
+  const std::vector<std::string> command(
       {"env", "XDG_CONFIG_HOME=" + home.path().string(), program("parley").string(), "--servers",
-       cluster_.servers(), "--json", "--timeout", kTimeout_s, "bench", "failover", "--warmup", "0"},
-      output);
-  ASSERT_TRUE(wait_until([&] { return applied() > before + kSetupEntries; })) << text();
-  const int killed = cluster_.wait_for_leader();
+       cluster_.servers(), "--json", "--timeout", kTimeout_s, "bench", "failover", "--warmup", "0"});
+  std::optional<Process> failover;
+  int killed = 0;
+  // The benchmark reports changes of leader in quick succession as one change, which names only the first and
+  // the last leader. So start over if an election precedes the kill.
+  for (int attempt = 1;; ++attempt) {
+    const std::uint64_t term = leader_term();
+    const std::uint64_t before = applied();
+    failover.emplace(command, output);
+    ASSERT_TRUE(wait_until([&] { return applied() > before + kEntriesUntilAck; })) << text();
+    killed = cluster_.wait_for_leader();
+    if (leader_term() == term || attempt == 3) {
+      break;
+    }
+    failover->send_signal(SIGINT);
+    ASSERT_TRUE(failover->wait_for_exit(std::chrono::minutes(1))) << text();
+    std::filesystem::remove(output);
+  }
   cluster_.stop(killed, SIGKILL);
-  const std::string expected_text = "\"leader_before\":" + std::to_string(killed);
-  EXPECT_TRUE(wait_until([&] { return text().contains(expected_text); })) << text();
-  failover.send_signal(SIGINT);
-  ASSERT_TRUE(failover.wait_for_exit(std::chrono::minutes(1))) << text();
-  EXPECT_EQ(failover.wait_status(), 0) << text();
+  // Match both leaders, because the report of a mere pause also has `killed` as its "leader_before".
+  const auto is_named_as_successor = [&](int node) {
+    return text().contains("\"leader_before\":" + std::to_string(killed) +
+                           ",\"leader_after\":" + std::to_string(node));
+  };
+  const std::vector<int> survivors = cluster_.all_but(killed);
+  EXPECT_TRUE(wait_until([&] { return std::ranges::any_of(survivors, is_named_as_successor); })) << text();
+  failover->send_signal(SIGINT);
+  ASSERT_TRUE(failover->wait_for_exit(std::chrono::minutes(1))) << text();
+  EXPECT_EQ(failover->wait_status(), 0) << text();
   const BenchResult measured(lines_of(text()).back());
   EXPECT_EQ(measured.number("errors"), 0) << text();
   bool is_reported = false;
