@@ -3,6 +3,7 @@
 // them in a simulation. Thread-safe. The methods block.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -23,6 +24,8 @@ class FileCluster {
 
   [[nodiscard]] virtual bool is_leader() = 0;
   [[nodiscard]] virtual std::int64_t now_unix_s() = 0;
+  // Reads a monotonic clock, which does not jump when the time of day is set.
+  [[nodiscard]] virtual std::chrono::steady_clock::time_point steady_now() = 0;
   // The result must also differ between two copies of a running process, so it cannot come from a seed.
   [[nodiscard]] virtual std::uint64_t random_number() = 0;
   // Whether the cluster may change the file store. False in a rehearsal (see RestoreGuard).

@@ -3,7 +3,6 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <tuple>
 #include <utility>
 
@@ -19,13 +18,13 @@ bool is_foreign(const Claim& claim, const std::vector<Claim>& recorded) {
 }  // namespace
 
 base::Result<void> ForkGuard::maintain(const ChunkStore& store, base::Position position) {
-  const bool is_claim_due = position > claimed_position_ && has_passed(kClaimInterval, claimed_unix_s_);
-  if (!is_claim_due && !has_passed(kClaimInterval, checked_unix_s_)) {
+  const bool is_claim_due = position > claimed_position_ && has_passed(kClaimInterval, claimed_at_);
+  if (!is_claim_due && !has_passed(kClaimInterval, checked_at_)) {
     return {};
   }
-  checked_unix_s_ = cluster_.now_unix_s();
+  checked_at_ = cluster_.steady_now();
   if (is_claim_due) {
-    claimed_unix_s_ = checked_unix_s_;
+    claimed_at_ = checked_at_;
   }
   const auto survey = survey_claims(store);
   if (!survey) {
@@ -40,8 +39,8 @@ base::Result<void> ForkGuard::maintain(const ChunkStore& store, base::Position p
 }
 
 base::Result<bool> ForkGuard::has_waited(const ChunkStore& store) {
-  if (waiting_since_unix_s_) {
-    return has_passed(kResponseTime, waiting_since_unix_s_);
+  if (waiting_since_) {
+    return has_passed(kResponseTime, waiting_since_);
   }
   if (has_found_fork_) {
     return false;  // maintain() notices when the operator has removed the foreign claims.
@@ -51,7 +50,7 @@ base::Result<bool> ForkGuard::has_waited(const ChunkStore& store) {
     return std::unexpected(made.error());
   }
   if (!has_found_fork_) {
-    waiting_since_unix_s_ = cluster_.now_unix_s();
+    waiting_since_ = cluster_.steady_now();
   }
   return false;
 }
@@ -127,9 +126,8 @@ base::Result<void> ForkGuard::make_claim(const ChunkStore& store, const Survey& 
   return {};
 }
 
-bool ForkGuard::has_passed(std::chrono::seconds duration, std::optional<std::int64_t> since_unix_s) {
-  // A clock that was set back must not suspend the claims.
-  return !since_unix_s || std::abs(cluster_.now_unix_s() - *since_unix_s) >= duration.count();
+bool ForkGuard::has_passed(std::chrono::seconds duration, std::optional<TimePoint> since) {
+  return !since || cluster_.steady_now() - *since >= duration;
 }
 
 }  // namespace parley::operations

@@ -39,7 +39,7 @@ class ForkGuard {
   [[nodiscard]] base::Result<void> maintain(const ChunkStore& store, base::Position position);
 
   // Makes has_waited() begin again with a new claim.
-  void restart_wait() { waiting_since_unix_s_.reset(); }
+  void restart_wait() { waiting_since_.reset(); }
   // Makes a claim on the first call, and returns whether kResponseTime has passed since then without a
   // foreign claim. While has_found_fork() is true, it returns false and makes no claim.
   [[nodiscard]] base::Result<bool> has_waited(const ChunkStore& store);
@@ -53,6 +53,10 @@ class ForkGuard {
   void forget_fork() { has_found_fork_ = false; }
 
  private:
+  // The waits use the monotonic clock, so that setting the time cannot shorten them. A copy of a virtual
+  // machine often corrects its clock soon after it starts.
+  using TimePoint = std::chrono::steady_clock::time_point;
+
   // The claims in the store, and the record as it was after they were listed.
   struct Survey {
     std::vector<Claim> listed;
@@ -64,14 +68,14 @@ class ForkGuard {
   // Also updates `has_found_fork_`, and writes the record's newest claim to the store if it is missing.
   [[nodiscard]] base::Result<Survey> survey_claims(const ChunkStore& store);
   [[nodiscard]] base::Result<void> make_claim(const ChunkStore& store, const Survey& survey);
-  [[nodiscard]] bool has_passed(std::chrono::seconds duration, std::optional<std::int64_t> since_unix_s);
+  [[nodiscard]] bool has_passed(std::chrono::seconds duration, std::optional<TimePoint> since);
 
   FileCluster& cluster_;
   bool has_found_fork_ = false;
-  base::Position claimed_position_;             // The last version of the record that this node has seen.
-  std::optional<std::int64_t> checked_unix_s_;  // When maintain() last tried to list the claims.
-  std::optional<std::int64_t> claimed_unix_s_;  // When maintain() last tried to make a claim.
-  std::optional<std::int64_t> waiting_since_unix_s_;
+  base::Position claimed_position_;      // The last version of the record that this node has seen.
+  std::optional<TimePoint> checked_at_;  // When maintain() last tried to list the claims.
+  std::optional<TimePoint> claimed_at_;  // When maintain() last tried to make a claim.
+  std::optional<TimePoint> waiting_since_;
 };
 
 }  // namespace parley::operations

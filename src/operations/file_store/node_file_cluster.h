@@ -1,6 +1,7 @@
 // NodeFileCluster implements FileCluster with a running node. Thread-safe.
 #pragma once
 
+#include <chrono>
 #include <stop_token>
 #include <utility>
 
@@ -17,6 +18,9 @@ class NodeFileCluster final : public FileCluster {
 
   [[nodiscard]] bool is_leader() override { return cluster_.status().is_leader; }
   [[nodiscard]] std::int64_t now_unix_s() override { return cluster_.now_unix_s(); }
+  [[nodiscard]] std::chrono::steady_clock::time_point steady_now() override {
+    return std::chrono::steady_clock::now();
+  }
   [[nodiscard]] std::uint64_t random_number() override;
   [[nodiscard]] bool may_act() override;
   [[nodiscard]] base::Result<node::FileStorageView> read_view(node::ReadMode mode) override;

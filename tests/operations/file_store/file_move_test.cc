@@ -413,7 +413,7 @@ class History : public FileWorkload {
   explicit History(std::uint64_t seed = 1) : FileWorkload(seed) {
     first_file = upload(0);
     settle();
-    cluster.clock_s = cluster.now_unix_s();
+    cluster.clock_s = cluster.elapsed_s();
     run_for(kShortly);
   }
   // Makes a plain copy of `original`.
@@ -430,7 +430,7 @@ class History : public FileWorkload {
       std::ignore = mover.run_once({});
     }
   }
-  void skip(std::int64_t seconds) { cluster.clock_s = cluster.now_unix_s() + seconds; }
+  void skip(std::int64_t seconds) { cluster.clock_s = cluster.elapsed_s() + seconds; }
   void run_sweep() {
     skip(FileMover::kSweepInterval.count());
     run_for(kShortly);
@@ -510,6 +510,22 @@ TEST(ForkedCluster, ClaimThatAppearsJustBeforeTheDeletionStopsIt) {
   original.run_for(ForkGuard::kClaimInterval.count());
   copy.run_for(History::kShortly);
   EXPECT_THAT(original.chunks_in_store(), testing::ElementsAre("chunk 0"));
+}
+
+TEST(ForkedCluster, SettingTheClockDoesNotShortenTheWaitBeforeADeletion) {
+  for (const std::int64_t jump_s : {-600, 600}) {
+    SCOPED_TRACE(jump_s);
+    History original;
+    History copy(2, original);
+    copy.delete_file(copy.first_file);
+    copy.run_for(5);
+    copy.cluster.wall_clock_offset_s = jump_s;
+    copy.run_for(10);
+    original.run_for(ForkGuard::kClaimInterval.count());
+    copy.run_for(History::kShortly);
+    EXPECT_TRUE(copy.reports_fork());
+    EXPECT_THAT(original.chunks_in_store(), testing::ElementsAre("chunk 0"));
+  }
 }
 
 TEST(ForkedCluster, NeitherHistoryLosesAFileWhileBothRunWithFaults) {

@@ -84,8 +84,12 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
   }
 
   bool is_leader() override { return true; }
-  std::int64_t now_unix_s() override {
+  [[nodiscard]] std::int64_t elapsed_s() const {
     return clock_s.value_or(static_cast<std::int64_t>(schedule.time()) * 100);
+  }
+  std::int64_t now_unix_s() override { return elapsed_s() + wall_clock_offset_s; }
+  std::chrono::steady_clock::time_point steady_now() override {
+    return std::chrono::steady_clock::time_point(std::chrono::seconds(elapsed_s()));
   }
   std::uint64_t random_number() override { return schedule.pick(SIZE_MAX); }
   bool may_act() override { return !is_rehearsal; }
@@ -233,6 +237,7 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
 
   Interleaver schedule;
   std::optional<std::int64_t> clock_s;  // If empty, each pause takes 100 seconds.
+  std::int64_t wall_clock_offset_s = 0;
   bool has_faults = false;
   bool is_store_full = false;
   bool is_rehearsal = false;
