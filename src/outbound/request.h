@@ -44,7 +44,7 @@ struct Request {
   std::size_t max_response_bytes = std::size_t{1} << 20;
   std::string trusted_cas_pem;  // If not empty, only these CAs are trusted, and not the system's.
   std::optional<AwsSigning> aws_signing;
-  // If true, a body above `max_response_bytes` is not a failure. The response then has an empty body.
+  // If true, a body above `max_response_bytes` is not a failure. See Response::is_body_discarded.
   bool discards_large_response = false;
 };
 
@@ -53,6 +53,7 @@ struct Response {
   unsigned status = 0;
   Headers headers;  // The names are in lower case.
   std::string body;
+  bool is_body_discarded = false;  // If true, the body exceeded the request's limit, and `body` is empty.
 
   // Returns the value of the first header with this lower-case name.
   [[nodiscard]] std::optional<std::string> header(std::string_view name) const;

@@ -192,7 +192,9 @@ Transfer::Transfer(const Request& request, const Destination& destination, const
 
 Result Transfer::take_result(CURLcode code) {
   if (is_body_too_large_ && request_.discards_large_response) {
-    return make_response(handle(), {});
+    Response response = make_response(handle(), {});
+    response.is_body_discarded = true;
+    return response;
   }
   if (is_body_too_large_ || header_bytes_ > kMaxResponseHeaderBytes) {
     return std::unexpected(

@@ -91,6 +91,10 @@ std::expected<std::optional<Message>, Refusal> read_reply(const outbound::Respon
   if (!is_success(response)) {
     return std::nullopt;
   }
+  if (response.is_body_discarded) {
+    return std::unexpected(
+        Refusal{RefusalKind::too_large, fmt::format("The body has more than {} bytes.", kMaxPayloadBytes)});
+  }
   if (starts_with_ignoring_case(response.header("content-type").value_or(""), "text/markdown")) {
     return read_markdown_reply(response.body);
   }

@@ -60,8 +60,9 @@ struct Outcome {
 
 // Returns the message with which a bot replied: a JSON object in the format of incoming webhooks, or a body
 // of the type text/markdown. Returns nullopt if the status is not 2xx, and for a response such as "OK" or
-// {"success": true}, with which a receiver only acknowledges the call. Returns a Refusal if the body begins
-// like a JSON object but is not a valid payload. A refused reply does not make the delivery a failure.
+// {"success": true}, with which a receiver only acknowledges the call. Returns a Refusal if the body was too
+// large, or if it begins like a JSON object but is not a valid payload. A refused reply does not make the
+// delivery a failure.
 [[nodiscard]] std::expected<std::optional<Message>, Refusal> read_reply(const outbound::Response& response,
                                                                         const IdResolver& resolver = {});
 

@@ -114,6 +114,7 @@ TEST_F(ConcurrentClientTest, CanDiscardALargeBodyAndKeepTheStatus) {
   const Response response = result.get().value();
   EXPECT_EQ(response.status, 200U);
   EXPECT_EQ(response.body, "");
+  EXPECT_TRUE(response.is_body_discarded);
 }
 
 TEST_F(ConcurrentClientTest, ARequestSucceedsWhileTwoHundredOthersHang) {

@@ -93,6 +93,12 @@ TEST(OutgoingWebhook, ReadsAReply) {
   EXPECT_EQ(read_reply({200, {}, R"({"text": )"}).error().kind, RefusalKind::invalid_payload);
 }
 
+TEST(OutgoingWebhook, ExplainsWhyAnOversizedReplyIsNotPosted) {
+  const auto reply = read_reply({.status = 200, .is_body_discarded = true});
+  ASSERT_FALSE(reply);
+  EXPECT_EQ(reply.error().explanation, "The body has more than 1048576 bytes.");
+}
+
 TEST(OutgoingWebhook, TakesNoAcknowledgmentOrErrorForAReply) {
   for (const char* const body : {"", "OK", "<html>", R"({"success": true})", "[]"}) {
     EXPECT_FALSE(read_reply({200, {{"content-type", "text/plain"}}, body}).value()) << body;
