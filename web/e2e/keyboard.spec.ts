@@ -1,4 +1,5 @@
 // Tests of using the web app without a mouse.
+import { ActivityService } from '../src/gen/parley/v1/api_pb';
 import { expect, test } from './support/test';
 
 test('Ctrl-K opens the switcher, Alt-Shift-arrows go to unread conversations, Esc closes, and ? opens help', async ({
@@ -134,4 +135,21 @@ test('a room can be joined by keyboard, and the arrows move on from a link in a 
     await keyboard.press('ArrowDown');
     await expect(chat.messages.last()).toBeFocused({ timeout: 1_000 });
   }).toPass();
+});
+
+test('Alt-Shift-arrows follow the order of the sidebar', async ({ open, person }) => {
+  const [ann, ben] = [await person('ann'), await person('ben')];
+  // By name, the favorite would be the last room. The sidebar lists it first.
+  for (const name of ['apples', 'melons', 'plums']) {
+    const conversationId = await ben.makeRoom(name, [ann]);
+    await ben.post(conversationId, `fresh ${name}`);
+    if (name === 'plums')
+      await ann.client(ActivityService).setConversationPreference({ conversationId, favorite: true });
+  }
+  const chat = await open({ as: ann });
+  await expect(chat.page.locator('[data-section=favorites]')).toContainText('plums');
+  for (const name of ['plums', 'apples', 'melons']) {
+    await chat.page.keyboard.press('Alt+Shift+ArrowDown');
+    await expect(chat.log()).toContainText(`fresh ${name}`);
+  }
 });

@@ -1,4 +1,5 @@
 // The keyboard shortcuts that work everywhere in the chat.
+import type { ConversationRow } from '../model/contract/app';
 import { isComposingInput, isLetter, isQuestionMark, isTextInput } from './controls/keyboard';
 import type { View } from './state/view_state';
 import { nextUnread } from './sidebar/sections';
@@ -39,8 +40,16 @@ function escape(view: View): void {
   focusComposer();
 }
 
+// Returns the conversations in the sidebar's order. A narrow window does not always render the sidebar's list, so the
+// order may lack some conversations. Those come last.
+function conversationsInSidebarOrder(view: View): ConversationRow[] {
+  const places = new Map(view.sidebarOrder.peek().map((key, place) => [key, place]));
+  const placeOf = (row: ConversationRow): number => places.get(row.key) ?? places.size;
+  return [...view.app.conversations.peek()].sort((a, b) => placeOf(a) - placeOf(b));
+}
+
 function stepUnread(view: View, step: 1 | -1): void {
-  const rows = view.app.conversations.peek();
+  const rows = conversationsInSidebarOrder(view);
   const row = nextUnread(
     rows,
     rows.findIndex((candidate) => view.isOpen(candidate)),

@@ -1,7 +1,7 @@
 // The sidebar's list of conversations, in sections that the user can collapse.
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { Onboarding } from '../account/onboarding';
 import { IconButton } from '../controls/form_controls';
 import { BackIcon, PlusIcon } from '../controls/icons';
@@ -154,6 +154,9 @@ export function ConversationList() {
       ? keepPlaces(rows, before.current)
       : arrange(rows, openKey, before.current);
   before.current = isLoaded ? placed : [];
+  useLayoutEffect(() => {
+    view.sidebarOrder.value = placed.map(({ row }) => row.key);
+  });
   if (rows.length === 0 && !app.conversationsLoaded.value) {
     return (
       <div class="conversations" role="status" aria-label="Loading conversations">

@@ -78,6 +78,8 @@ interface Transient {
   // shows the conversation instead of the search.
   readonly searchPanel: Signal<'closed' | 'front' | 'behind'>;
   readonly searchFocus: Signal<number>; // Increases whenever the search field should take the focus.
+  // The keys of the conversations, in the order in which the sidebar last listed them.
+  readonly sidebarOrder: Signal<readonly string[]>;
 }
 
 export interface View extends Navigation, Transient {
@@ -165,6 +167,7 @@ const createTransient = (): Transient => ({
   query: signal(''),
   searchPanel: signal('closed'),
   searchFocus: signal(0),
+  sidebarOrder: signal([]),
 });
 
 function createNavigation(router: Router, state: Transient, isNarrow: View['isNarrow']): Navigation {
