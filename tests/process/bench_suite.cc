@@ -77,24 +77,14 @@ class BenchSuite : public ::testing::Test {
     return status ? status->applied_index() : 0;
   }
 
-  // Waits until no election is in progress, and returns the leader's term.
-  [[nodiscard]] std::uint64_t leader_term() {
-    v1::GetStatusResponse status;
-    EXPECT_TRUE(wait_until([&] {
-      status = cluster_.status(cluster_.wait_for_leader()).value_or(v1::GetStatusResponse());
-      return status.leader_id() != 0;
-    }));
-    return status.term();
-  }
-
   // Runs a short benchmark. Repeats it once if an election lasted for the whole measurement, or made the
   // benchmark print a notice about a retry.
   [[nodiscard]] CliResult run_despite_election(const std::vector<std::string>& arguments) {
-    const std::uint64_t term = leader_term();
+    const std::uint64_t term = cluster_.leader_term();
     CliResult result = ann_.run(arguments);
     const bool was_disturbed = result.err.contains("nothing was acknowledged") ||
                                (result.exit_code == 0 && result.err.contains("outcome unknown, retrying"));
-    if (was_disturbed && leader_term() != term) {
+    if (was_disturbed && cluster_.leader_term() != term) {
       result = ann_.run(arguments);
     }
     return result;
@@ -201,12 +191,12 @@ TEST_F(BenchSuite, FailoverReportNamesOldAndNewLeader) {
   // The benchmark reports changes of leader in quick succession as one change, which names only the first and
   // the last leader. So start over if an election precedes the kill.
   for (int attempt = 1;; ++attempt) {
-    const std::uint64_t term = leader_term();
+    const std::uint64_t term = cluster_.leader_term();
     const std::uint64_t before = applied();
     failover.emplace(command, output);
     ASSERT_TRUE(wait_until([&] { return applied() > before + kEntriesUntilAck; })) << text();
     killed = cluster_.wait_for_leader();
-    if (leader_term() == term || attempt == 3) {
+    if (cluster_.leader_term() == term || attempt == 3) {
       break;
     }
     failover->send_signal(SIGINT);

@@ -271,16 +271,6 @@ class RetrySuite : public ::testing::Test {
     return cluster_.status(node).value_or(v1::GetStatusResponse()).applied_index();
   }
 
-  // Waits until no election is in progress, and returns the leader's term.
-  [[nodiscard]] std::uint64_t leader_term() {
-    v1::GetStatusResponse status;
-    EXPECT_TRUE(wait_until([&] {
-      status = cluster_.status(cluster_.wait_for_leader()).value_or(v1::GetStatusResponse());
-      return status.leader_id() != 0;
-    }));
-    return status.term();
-  }
-
   // Retries every write at every node, and expects the result that `first` has under the write's name.
   void expect_first_results(const std::vector<Write>& writes,
                             const std::map<std::string, std::string>& first) const {
@@ -401,11 +391,11 @@ TEST_F(RetrySuite, ReturnsFirstResultAtAnotherNodeAfterLostReply) {
   const auto writes = all_writes(users);
   const int leader = cluster_.wait_for_leader();
   const std::uint64_t before = applied_at(leader);
-  const std::uint64_t term = leader_term();
+  const std::uint64_t term = cluster_.leader_term();
   send_with_lost_replies(leader, writes, users.bob);
   // A node refuses writes during a long election. The proxy drops those refusals too, so the clients do not
   // retry.
-  if (leader_term() != term && !all_writes_took_effect(*any_node, users)) {
+  if (cluster_.leader_term() != term && !all_writes_took_effect(*any_node, users)) {
     send_with_lost_replies(leader, writes, users.bob);
   }
   // Wait for the writes' effects rather than for a position, because maintenance entries also advance the
@@ -460,11 +450,11 @@ TEST_F(RetrySuite, RejectsCreateAccountRetryWithDifferentPassword) {
   ASSERT_TRUE(
       std::holds_alternative<client::Done<v1::CreateAccountResponse>>(client->create_account(create)));
   create.set_password("battery staple");
-  const std::uint64_t term = leader_term();
+  const std::uint64_t term = cluster_.leader_term();
   auto outcome = client->create_account(create);
   // An election can leave an attempt's outcome unknown. The refusal of the client's next attempt does not
   // settle that outcome, because a wrong password leaves no stored result.
-  if (std::holds_alternative<client::Unknown>(outcome) && leader_term() != term) {
+  if (std::holds_alternative<client::Unknown>(outcome) && cluster_.leader_term() != term) {
     outcome = client->create_account(create);
   }
   ASSERT_TRUE(std::holds_alternative<client::Refused>(outcome));

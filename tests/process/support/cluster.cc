@@ -357,6 +357,15 @@ int Cluster::wait_for_new_cluster() {
   return wait_for_leader();
 }
 
+std::uint64_t Cluster::leader_term() {
+  v1::GetStatusResponse at_leader;
+  EXPECT_TRUE(wait_until([&] {
+    at_leader = status(wait_for_leader()).value_or(v1::GetStatusResponse());
+    return at_leader.leader_id() != 0;
+  }));
+  return at_leader.term();
+}
+
 void Cluster::wait_until_applied(const std::vector<int>& nodes, std::uint64_t position) {
   for (const int node : nodes) {
     const bool applied = wait_until(

@@ -109,6 +109,8 @@ class Cluster {
   // Like wait_for_leader(), for use after all nodes were wiped. Discards the session token of the old
   // cluster.
   int wait_for_new_cluster();
+  // Waits until no election is in progress, and returns the leader's term.
+  [[nodiscard]] std::uint64_t leader_term();
   // Waits until these nodes have applied at least `position`.
   void wait_until_applied(const std::vector<int>& nodes, std::uint64_t position);
   // Returns the lowest id of a running node other than `leader`.
