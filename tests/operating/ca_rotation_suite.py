@@ -95,15 +95,17 @@ class CaRotation(RotationTest):
 
     def check_remove_offers_the_rotation(self) -> None:
         cluster = self.start_cluster(4)
-        first_term = cluster.metric(1, "parley_term")
+        term_before = cluster.metric(1, "parley_term")
         token = register(cluster)
 
         def expect_success(code: int, errors: str) -> None:
+            nonlocal term_before
             if code != 0 and re.search(ELECTION_ERRORS, errors):
                 send(cluster, token, ["waits for the end of the election"])
-                if cluster.metric(1, "parley_term") > first_term:
+                if cluster.metric(1, "parley_term") > term_before:
                     raise RemovalDisturbed(errors)
             self.assertEqual(code, 0, errors)
+            term_before = cluster.metric(1, "parley_term")
 
         remove = [BUILD / "parley", "--timeout", "60", "cluster", "remove", "--force", "--data", self.folder / "n1"]
         self.assertIn("on another machine", self.command(*remove, 1, "--rotate-ca", code=1))
