@@ -83,8 +83,9 @@ function(parley_program name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;DEPENDS")
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE parley_options ${arg_DEPENDS})
-  # gRPC and Abseil add dozens of libraries that a program does not call directly. With --as-needed, the dynamic linker
-  # searches those libraries last when it resolves a symbol, so the program starts faster.
+  # gRPC and Abseil add dozens of libraries that a program does not call directly. --as-needed removes them from the
+  # program's direct dependencies. The dynamic linker searches the direct dependencies first, so it then finds most
+  # symbols sooner, and the program starts faster.
   target_link_options(${name} PRIVATE LINKER:--as-needed)
   parley_choose_optimization(${name})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

@@ -31,8 +31,8 @@ using ::testing::IsEmpty;
 // The timeout of the CLI's calls. It is generous, because the machine may be busy.
 constexpr const char* kTimeout_s = "60";
 // Once the log has grown by this many entries, the benchmark has created its accounts and received an
-// acknowledgement. Each of its 64 clients waits for one before it sends again, but an election can put a
-// client's first message into the log more than once.
+// acknowledgement. Each of its 64 clients sends one message and then waits. The number is well above 64,
+// because an election can put a message into the log more than once.
 constexpr std::uint64_t kEntriesUntilAck = 300;
 
 // Parses one JSON object that `parley bench` printed.
@@ -204,7 +204,7 @@ TEST_F(BenchSuite, FailoverReportNamesOldAndNewLeader) {
     std::filesystem::remove(output);
   }
   cluster_.stop(killed, SIGKILL);
-  // Match both leaders, because the report of a mere pause also has `killed` as its "leader_before".
+  // Match both leaders, because a gap without a change of leader is also reported with this "leader_before".
   const auto is_named_as_successor = [&](int node) {
     return text().contains("\"leader_before\":" + std::to_string(killed) +
                            ",\"leader_after\":" + std::to_string(node));

@@ -453,7 +453,7 @@ TEST_F(RetrySuite, RejectsCreateAccountRetryWithDifferentPassword) {
   const std::uint64_t term = cluster_.leader_term();
   auto outcome = client->create_account(create);
   // An election can leave an attempt's outcome unknown. The refusal of the client's next attempt does not
-  // settle that outcome, because a wrong password leaves no stored result.
+  // settle that outcome, because a wrong password leaves no stored result. In that case, repeat the call.
   if (std::holds_alternative<client::Unknown>(outcome) && cluster_.leader_term() != term) {
     outcome = client->create_account(create);
   }

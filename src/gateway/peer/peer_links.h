@@ -29,7 +29,7 @@ class PeerLinks {
   void set_peers(std::vector<node::PeerAddresses> peers);
   void send_hello();
   void send_queued(const std::vector<base::NodeId>& to);
-  // Calls PeerLink::renew_connection() on every link, and returns true if all calls did.
+  // Begins to replace the connections that use outdated certificates. Returns true if none of them remains.
   [[nodiscard]] bool renew_connections();
   void close();
 

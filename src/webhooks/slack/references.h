@@ -20,7 +20,7 @@ struct IdResolver {
 // Replaces &amp;, &lt; and &gt;, which are the only escapes in Slack's text.
 [[nodiscard]] std::string decode_entities(std::string_view text);
 
-// Converts the entities and the shortcodes in text that is neither code nor a URL.
+// Converts all entities and shortcodes in `text`, which must not be code or a URL.
 [[nodiscard]] std::string decode_text(std::string_view text);
 
 // In these functions, `label` is the sender's name for the target, and may be empty.

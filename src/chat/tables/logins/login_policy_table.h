@@ -44,7 +44,7 @@ class LoginPolicyTable {
 
   // Returns the forced end of a session that was opened at `created_ms`, or INT64_MAX if it has none.
   [[nodiscard]] std::int64_t forced_end_ms(const SessionHash& session, std::int64_t created_ms);
-  // Returns the earliest forced end of all sessions. The result is cached.
+  // Returns the next session that must end even if it is in use, or nullopt if there is none. Uses a cache.
   [[nodiscard]] std::optional<ForcedEnd> next_forced_end();
 
  private:

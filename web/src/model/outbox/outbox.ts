@@ -169,7 +169,8 @@ export class Outbox {
       if (id !== undefined) deleteUnsentFile(this.#context.caller, id);
   }
 
-  // Removes the entry whose message has arrived as an event. It is committed even if the response was lost.
+  // Removes the entry whose message has arrived as an event. The event proves that the message is committed,
+  // even if the response was lost.
   async settle(requestId: string): Promise<void> {
     const entry = this.entries.value.find((each) => each.requestId === requestId);
     if (!entry) return;
