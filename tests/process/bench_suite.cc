@@ -204,7 +204,7 @@ TEST_F(BenchSuite, FailoverReportNamesOldAndNewLeader) {
     std::filesystem::remove(output);
   }
   cluster_.stop(killed, SIGKILL);
-  // Match both leaders, because a gap without a change of leader is also reported with this "leader_before".
+  // Wait for a report that names a new leader. The benchmark also reports outages under an unchanged leader.
   const auto is_named_as_successor = [&](int node) {
     return text().contains("\"leader_before\":" + std::to_string(killed) +
                            ",\"leader_after\":" + std::to_string(node));

@@ -61,7 +61,7 @@ struct SetSsoProvider {
 };
 
 // Opens a session for an identity whose ID token the service has verified. If the identity has no account,
-// the command creates one or, if `link` is a reset link, links the identity to that link's account.
+// the command creates one. With a password reset link in `link`, it uses that link's account instead.
 struct LogInWithSso {
   static constexpr std::uint32_t kNumber = 76;
   static constexpr StateFormat kSinceFormat = StateFormat::ninth;
