@@ -7,11 +7,11 @@
 
 #include "base/ensure.h"
 #include "base/hex.h"
+#include "base/text/link_syntax.h"
 #include "base/text/normalize_text.h"
 #include "base/text/trim_and_split.h"
 #include "outbound/destination.h"
 #include "outbound/retry_after.h"
-#include "webhooks/markdown/characters.h"
 #include "webhooks/payload_limits.h"
 
 namespace parley::webhooks {
@@ -95,7 +95,7 @@ std::expected<std::optional<Message>, Refusal> read_reply(const outbound::Respon
     return std::unexpected(
         Refusal{RefusalKind::too_large, fmt::format("The body has more than {} bytes.", kMaxPayloadBytes)});
   }
-  if (starts_with_ignoring_case(response.header("content-type").value_or(""), "text/markdown")) {
+  if (base::starts_with_ignoring_case(response.header("content-type").value_or(""), "text/markdown")) {
     return read_markdown_reply(response.body);
   }
   if (!base::trimmed(base::normalize_text(response.body)).starts_with('{')) {

@@ -37,7 +37,8 @@ TEST(MarkdownWriter, LeavesOrdinaryTextUnchanged) {
   for (const char* const text :
        {"snake_case and __init__", "2*3*4, rm *.o *.a", "ann@example.org node_modules/@scope", "C:\\dir\\*",
         "it`s, isn`t", "one ` alone", "a[0](x) <b> &amp; ~5 | 6", "#7 is -1.5", "  indented\n\n\nlines",
-        "https://example.org/?q=(_a_)&b=@c&d='*e*'"}) {
+        "https://example.org/?q=(_a_)&b=@c&d='*e*'", "https://example.org/Köln?user=@ann",
+        "https://example.org/wiki/Café_de_Flore"}) {
     EXPECT_EQ(written({{.text = text}}), text);
   }
 }
@@ -45,7 +46,8 @@ TEST(MarkdownWriter, LeavesOrdinaryTextUnchanged) {
 TEST(MarkdownWriter, BreaksUpMarkupInLiteralText) {
   for (const char* const expected :
        {"*¦a* **¦b**", "_¦one_", "~¦~a~¦~", "@¦all (@¦ann)", "[a]¦(https://example.org)", "\\¦*a\\*", "¦> a",
-        "¦## a", "¦- a\n¦* b\n¦12) c", "a\n\n¦---\n\nb", "a | b\n¦--|--"}) {
+        "¦## a", "¦- a\n¦* b\n¦12) c", "a\n\n¦---\n\nb", "a | b\n¦--|--", "https://example.org/会。@¦all",
+        "https://example.org/会**¦重要**"}) {
     EXPECT_EQ(written({{.text = replaced(expected, "¦", "")}}), expected);
   }
   EXPECT_EQ(written({{.text = "`a` ```"}}), "ˋa` ˋˋˋ");

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/link_syntax.h"
 #include "importer/history/message_limits.h"
 #include "webhooks/markdown/characters.h"
 #include "webhooks/markdown/writer.h"
@@ -61,7 +62,7 @@ void attach_slack_file(const Json& file, const SlackFolders& folders, Message& m
     message.files.push_back({.name = name,
                              .size_bytes = static_cast<std::uint64_t>(integer_member(file, "size")),
                              .download_url = url});
-  } else if (flag_member(file, "is_external") && webhooks::starts_with_web_scheme(url)) {
+  } else if (flag_member(file, "is_external") && base::starts_with_web_scheme(url)) {
     webhooks::MarkdownWriter writer;
     writer.add({.kind = webhooks::SpanKind::link, .text = name, .url = url});
     message.text += (message.text.empty() ? "" : "\n") + std::move(writer).finish().text;

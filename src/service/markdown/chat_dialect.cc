@@ -1,11 +1,11 @@
 #include "service/markdown/chat_dialect.h"
 
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <span>
 #include <utility>
 
+#include "base/text/link_syntax.h"
 #include "base/text/utf8.h"
 
 namespace parley::service {
@@ -16,47 +16,6 @@ constexpr std::size_t kLongestCodeSpanMarker = 8;
 constexpr std::size_t kLongestFenceIndent = 16;
 constexpr std::size_t kNotFound = std::string_view::npos;
 
-// Decodes the UTF-8 character that starts at `text[at]`. Returns 0 at the end of the text and in the middle
-// of a character. Also returns 0 for characters above U+FFFF, which no rule in this file refers to.
-char32_t code_point_at(std::string_view text, std::size_t at) {
-  const auto byte = [&](std::size_t offset) -> char32_t {
-    return at + offset < text.size() ? static_cast<unsigned char>(text[at + offset]) : 0U;
-  };
-  if (byte(0) < 0x80U) {
-    return byte(0);
-  }
-  if ((byte(0) & 0xe0U) == 0xc0U) {
-    return ((byte(0) & 0x1fU) << 6U) | (byte(1) & 0x3fU);
-  }
-  if ((byte(0) & 0xf0U) == 0xe0U) {
-    return ((byte(0) & 0x0fU) << 12U) | ((byte(1) & 0x3fU) << 6U) | (byte(2) & 0x3fU);
-  }
-  return 0;
-}
-
-bool starts_with_ignoring_case(std::string_view text, std::string_view lower_case) {
-  return std::ranges::equal(text.substr(0, lower_case.size()), lower_case, [](char typed, char wanted) {
-    return (typed >= 'A' && typed <= 'Z' ? typed - 'A' + 'a' : typed) == wanted;
-  });
-}
-
-bool starts_with_link_scheme(std::string_view text) {
-  return starts_with_ignoring_case(text, "http://") || starts_with_ignoring_case(text, "https://") ||
-         starts_with_ignoring_case(text, "mailto:");
-}
-
-// Whether `c` ends a URL. The ranges consist mainly of spaces, control characters, double quotation marks,
-// angle brackets, and CJK and Arabic punctuation.
-bool ends_url(char32_t c) {
-  static constexpr auto kRanges = std::to_array<std::pair<char32_t, char32_t>>({
-      {0x01, 0x20},     {'"', '"'},       {'<', '<'},       {'>', '>'},       {'`', '`'},
-      {0x7f, 0xa0},     {0xab, 0xab},     {0xbb, 0xbb},     {0x60c, 0x60c},   {0x61b, 0x61b},
-      {0x2000, 0x200b}, {0x200e, 0x200f}, {0x201c, 0x201e}, {0x2026, 0x202f}, {0x2066, 0x2069},
-      {0x3000, 0x3004}, {0x3008, 0x303f}, {0xff01, 0xff0f}, {0xff1a, 0xff1f},
-  });
-  return std::ranges::any_of(kRanges, [c](auto range) { return c >= range.first && c <= range.second; });
-}
-
 // Whether a Latin or Cyrillic letter or a digit ends just before `line[at]`.
 bool follows_word(std::string_view line, std::size_t at) {
   if (at == 0) {
@@ -65,7 +24,7 @@ bool follows_word(std::string_view line, std::size_t at) {
   if (at == 1 || !base::is_continuation_byte(line[at - 1])) {
     return is_ascii_alphanumeric(line[at - 1]);
   }
-  const char32_t letter = code_point_at(line, at - 2);
+  const char32_t letter = base::code_point_at(line, at - 2);
   return is_accented_letter_at(line, at - 2) || (letter >= 0x400 && letter <= 0x4ff);
 }
 
@@ -214,8 +173,8 @@ std::string mask_literal_markup(std::string_view line) {
   for (std::size_t at = 0; at < line.size();) {
     std::size_t next = at + 1;
     if (line[at] != '`') {
-      const bool opens_other_destination =
-          line[at] == '(' && at > 0 && line[at - 1] == ']' && !starts_with_link_scheme(line.substr(next));
+      const bool opens_other_destination = line[at] == '(' && at > 0 && line[at - 1] == ']' &&
+                                           !base::starts_with_link_scheme(line.substr(next));
       if (opens_other_destination || std::string_view("\\<>!&*_").contains(line[at])) {
         masked[at] = kPlain;
       }
@@ -237,12 +196,11 @@ std::string mask_literal_markup(std::string_view line) {
 std::size_t url_length_at(std::string_view line, std::size_t at) {
   const std::string_view rest = line.substr(at);
   if ((at > 0 && is_ascii_alphanumeric(line[at - 1])) ||
-      !(starts_with_link_scheme(rest) || starts_with_ignoring_case(rest, "www."))) {
+      !(base::starts_with_link_scheme(rest) || base::starts_with_ignoring_case(rest, "www."))) {
     return 0;
   }
   std::size_t length = 0;
-  // The URL also ends at a "|", which may be the end of a table cell.
-  while (length < rest.size() && !ends_url(code_point_at(rest, length)) && rest[length] != '|') {
+  while (length < rest.size() && base::continues_url(rest, length)) {
     ++length;
   }
   return length;
@@ -253,7 +211,7 @@ bool is_ascii_alphanumeric(char c) {
 }
 
 bool is_accented_letter_at(std::string_view text, std::size_t at) {
-  const char32_t letter = code_point_at(text, at);
+  const char32_t letter = base::code_point_at(text, at);
   return letter >= 0xc0 && letter <= 0x24f;
 }
 

@@ -1,7 +1,6 @@
 // The classes of characters on which the rules of Parley's Markdown and of Slack's mrkdwn depend.
 #pragma once
 
-#include <algorithm>
 #include <string_view>
 
 namespace parley::webhooks {
@@ -21,20 +20,5 @@ constexpr bool is_alphanumeric(char c) {
 constexpr bool is_name_character(char c) { return is_alphanumeric(c) || c == '.' || c == '_' || c == '-'; }
 
 constexpr bool is_one_of(char c, std::string_view characters) { return characters.contains(c); }
-
-constexpr bool starts_with_ignoring_case(std::string_view text, std::string_view lower_case) {
-  return std::ranges::equal(text.substr(0, lower_case.size()), lower_case, [](char typed, char wanted) {
-    return (typed >= 'A' && typed <= 'Z' ? typed - 'A' + 'a' : typed) == wanted;
-  });
-}
-
-constexpr bool starts_with_web_scheme(std::string_view text) {
-  return starts_with_ignoring_case(text, "https://") || starts_with_ignoring_case(text, "http://");
-}
-
-// Whether `text` starts with one of the URL schemes that Parley shows as links.
-constexpr bool starts_with_link_scheme(std::string_view text) {
-  return starts_with_web_scheme(text) || starts_with_ignoring_case(text, "mailto:");
-}
 
 }  // namespace parley::webhooks

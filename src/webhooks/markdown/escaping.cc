@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/link_syntax.h"
 #include "webhooks/markdown/characters.h"
 
 namespace parley::webhooks {
@@ -46,7 +47,7 @@ class LiteralEscaper {
     bool is_in_url = false;
     for (std::size_t at = 0; at < text_.size(); ++at) {
       const bool is_literal = line_.marks[at].is_literal;
-      is_in_url = is_literal && (is_in_url ? continues_url(text_[at]) : starts_url(at));
+      is_in_url = is_literal && (is_in_url ? continues_url(at) : starts_url(at));
       if (is_literal && text_[at] == '`' && could_delimit_code(at)) {
         escaped += kBacktickSubstitute;
         continue;
@@ -60,12 +61,16 @@ class LiteralEscaper {
   }
 
  private:
-  // These two functions detect URLs, in which an "@" needs no escaping because the node skips URLs when it
-  // looks for mentions. They must therefore accept only text that the node also takes for a URL.
+  // Whether a URL starts at `at`. An "@" in a URL is not escaped, because the node skips URLs when it looks
+  // for mentions. This function must therefore accept only text that the node also takes for a URL.
   [[nodiscard]] bool starts_url(std::size_t at) const {
-    return is_one_of(line_.before(at), " \t([<\"'*~") && starts_with_web_scheme(text_.substr(at));
+    return is_one_of(line_.before(at), " \t([<\"'*~") && base::starts_with_web_scheme(text_.substr(at));
   }
-  static bool continues_url(char c) { return is_ascii(c) && c > ' ' && !is_one_of(c, "\"<>`|\x7f"); }
+
+  // The web app also ends a link at "**", and would show the following text in bold.
+  [[nodiscard]] bool continues_url(std::size_t at) const {
+    return base::continues_url(text_, at) && !text_.substr(at).starts_with("**");
+  }
 
   // Whether the backtick at `at` could start or end inline code. A single backtick after a letter or digit is
   // taken for an apostrophe.
@@ -74,7 +79,7 @@ class LiteralEscaper {
   }
 
   [[nodiscard]] bool could_end_label(std::size_t at) const {
-    return text_[at] == ']' && line_.at(at + 1) == '(' && starts_with_link_scheme(text_.substr(at + 2));
+    return text_[at] == ']' && line_.at(at + 1) == '(' && base::starts_with_link_scheme(text_.substr(at + 2));
   }
 
   [[nodiscard]] bool could_start_markup(std::size_t at) const {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/text/link_syntax.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/utf8.h"
 #include "webhooks/markdown/characters.h"
@@ -91,14 +92,14 @@ void append_named_link(MarkedLine& line, std::string_view label, const std::stri
 // Whether `url` is simple enough for the web app to detect all of it as a link when it stands between spaces.
 // The host and port are not validated, so the web app may still reject the URL and show it as text.
 bool is_detected_as_link(std::string_view url) {
-  return starts_with_web_scheme(url) && (is_alphanumeric(url.back()) || url.back() == '/') &&
+  return base::starts_with_web_scheme(url) && (is_alphanumeric(url.back()) || url.back() == '/') &&
          std::ranges::all_of(url, [](char c) { return is_name_character(c) || is_one_of(c, ":/?#&=%+~"); }) &&
          !url.contains("..");
 }
 
 void append_link(MarkedLine& line, const Span& span, bool is_before_space) {
   const bool has_label = !base::is_blank(span.text) && span.text != span.url;
-  if (!starts_with_link_scheme(span.url)) {
+  if (!base::starts_with_link_scheme(span.url)) {
     append_literal(line, has_label ? span.text + " (" + span.url + ")" : span.url, span.style);
     return;
   }

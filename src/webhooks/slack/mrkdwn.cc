@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/link_syntax.h"
 #include "base/text/normalize_text.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/utf8.h"
@@ -51,7 +52,7 @@ std::string decode_code(std::string_view code) {
   std::string unwrapped;
   while (!code.empty()) {
     const bool is_link =
-        code.starts_with('<') && (starts_with_link_scheme(code.substr(1)) || code.starts_with("<tel:"));
+        code.starts_with('<') && (base::starts_with_link_scheme(code.substr(1)) || code.starts_with("<tel:"));
     const std::size_t length = is_link ? bracketed_length(code) : 0;
     if (length == 0) {
       unwrapped += code.front();
@@ -95,7 +96,7 @@ class LineScanner {
       return std::move(syntax_);
     }
     for (std::size_t at = 0; at < line_.size();) {
-      is_in_url_ = is_in_url_ ? !is_space(line_[at]) : starts_with_web_scheme(line_.substr(at));
+      is_in_url_ = is_in_url_ ? !is_space(line_[at]) : base::starts_with_web_scheme(line_.substr(at));
       at += std::max<std::size_t>(scan_at(at), 1);
     }
     return std::move(syntax_);

@@ -10,6 +10,7 @@
 #include <ctime>
 #include <utility>
 
+#include "base/text/link_syntax.h"
 #include "webhooks/markdown/characters.h"
 #include "webhooks/slack/emoji.h"
 
@@ -102,7 +103,7 @@ std::string digits_of(std::string text) {
 
 bool has_url_scheme(std::string_view target) {
   const std::string_view scheme(target.begin(), std::ranges::find_if_not(target, is_alphanumeric));
-  return starts_with_link_scheme(target) || scheme == "tel" ||
+  return base::starts_with_link_scheme(target) || scheme == "tel" ||
          (!scheme.empty() && target.substr(scheme.size()).starts_with("://"));
 }
 

@@ -1,5 +1,6 @@
 // Finds the mentions in a text, and the places where a URL may be. The node applies the same rules in
-// src/service/markdown. Both are tested against tests/service/mention_examples.json.
+// src/service/markdown and src/base/text/link_syntax.h. The node and the web app are both tested against
+// tests/service/mention_examples.json.
 
 export interface Reference {
   readonly kind: 'mention' | 'url'; // The text of a 'url' includes any punctuation that follows the URL.
