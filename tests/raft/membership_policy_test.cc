@@ -293,6 +293,27 @@ TEST_F(MembershipPolicyTest, RejectsInvalidAdminOperationsWithReason) {
   EXPECT_EQ(cluster.run_operation(transfer(cluster, 0)), refused(PolicyError::nobody_fit));
 }
 
+TEST_F(MembershipPolicyTest, NewLeaderDefersOperationsUntilItKnowsWhetherAPeerResponds) {
+  for (const bool responds : {true, false}) {
+    SCOPED_TRACE(responds ? "node 3 responds late" : "node 3 stays down");
+    PolicyCluster cluster(3);
+    cluster.tick(20);
+    hand_over(cluster, 2);
+    cluster.crash("3");
+    hand_over(cluster, 1);
+    const PolicyResult deferred = refused(PolicyError::cannot_commit);
+    EXPECT_EQ(cluster.run_operation(remove(2, true)), deferred);
+    EXPECT_EQ(cluster.run_operation(replace(3)), deferred);
+    EXPECT_EQ(cluster.run_operation(transfer(cluster, 3)), deferred);
+    ASSERT_EQ(cluster.run_operation(remove(3)), deferred);
+
+    if (responds) cluster.restart("3");
+    cluster.tick(responds ? 2 : 6);
+    EXPECT_EQ(cluster.run_operation(remove(2)), responds ? refused(PolicyError::loses_spare)
+                                                         : refused(PolicyError::loses_majority, {NodeId(3)}));
+  }
+}
+
 TEST_F(MembershipPolicyTest, RejectsTenthMember) {
   PolicyCluster cluster(3);
   cluster.tick(20);

@@ -132,7 +132,7 @@ std::optional<Decision> MembershipPolicy::tick(const Core& core, const Candidaci
   }
   const Status status = core.status();
   observe_peers(status, candidacies);
-  count_inactive_ticks(status, core.config().timing.election_timeout_ticks);
+  count_inactive_ticks(core, status);
   track_failed_handover(status);
   if (!is_fit(candidacies, core.config().self.id)) return abdicate(core, candidacies);
   step_down_.end();
@@ -196,17 +196,15 @@ void MembershipPolicy::observe_peers(const Status& status, const Candidacies& ca
 // The counts survive elections. Once so many voters have failed that the others are a bare majority, a short
 // pause of any remaining voter ends the leader's term. If each term began counting anew, such a cluster might
 // never demote the failed voters, although only that demotion lets it tolerate a pause again.
-void MembershipPolicy::count_inactive_ticks(const Status& status, std::uint64_t election_timeout_ticks) {
+void MembershipPolicy::count_inactive_ticks(const Core& core, const Status& status) {
   // A follower cannot tell whether a peer has returned, so old counts are not trusted.
   if (now_ - std::exchange(last_led_tick_, now_) > kInactivityMemoryFactor * limits_.gone_ticks) {
     inactive_ticks_.clear();
   }
   std::erase_if(inactive_ticks_,
                 [&](const auto& count) { return find_peer(status, count.first) == nullptr; });
-  // During a leader's first election timeout, every peer is `recently_active`, even if it has not responded.
-  const bool is_new_leader = now_ - tenure_->since < election_timeout_ticks;
   for (const PeerStatus& peer : status.peers) {
-    const bool has_responded = peer.recently_active && (!is_new_leader || !peer.match.is_none());
+    const bool has_responded = peer.recently_active && !is_health_unknown(core, peer);
     if (has_responded || !is_incoming_voter(status.configuration, peer.member)) {
       inactive_ticks_.erase(peer.member);
     } else if (!peer.recently_active) {
@@ -226,6 +224,20 @@ void MembershipPolicy::track_failed_handover(const Status& status) {
     health->second.healthy_since = now_;
   }
   handover_target_.reset();
+}
+
+// Returns true if this leader is in its first election timeout and the peer has not acknowledged an entry
+// yet. Such a peer is `recently_active` and not `is_caught_up`, whether it is healthy or down.
+bool MembershipPolicy::is_health_unknown(const Core& core, const PeerStatus& peer) const {
+  const bool is_new_leader = !tenure_ || tenure_->term != core.term() ||
+                             now_ - tenure_->since < core.config().timing.election_timeout_ticks;
+  return is_new_leader && peer.recently_active && peer.match.is_none();
+}
+
+bool MembershipPolicy::is_any_voters_health_unknown(const Core& core, const Status& status) const {
+  return std::ranges::any_of(status.peers, [&](const PeerStatus& peer) {
+    return is_incoming_voter(status.configuration, peer.member) && is_health_unknown(core, peer);
+  });
 }
 
 bool MembershipPolicy::was_healthy_for(const Member& member, std::uint64_t ticks) const {
@@ -376,6 +388,7 @@ PolicyResult MembershipPolicy::remove(const Core& core, NodeId id, bool force) c
   if (const auto error = check_preconditions(status)) return refuse(*error);
   const auto known = find_member(status.configuration, id);
   if (!known) return refuse(PolicyError::not_member);
+  if (is_any_voters_health_unknown(core, status)) return refuse(PolicyError::cannot_commit);
   Configuration next = without_member(status.configuration, *known);
   PolicyResult result = change_to(status, next);
   if (result && !force && tolerable_failures(status, next.voters) == 0 &&
@@ -390,9 +403,11 @@ PolicyResult MembershipPolicy::replace(const Core& core, NodeId id) const {
   if (const auto error = check_preconditions(status)) return refuse(*error);
   const auto known = find_member(status.configuration, id);
   if (!known) return refuse(PolicyError::not_member);
-  if (const PeerStatus* peer = find_peer(status, *known); peer == nullptr || peer->recently_active) {
-    return refuse(PolicyError::still_alive);
+  const PeerStatus* peer = find_peer(status, *known);
+  if (is_any_voters_health_unknown(core, status) || (peer != nullptr && is_health_unknown(core, *peer))) {
+    return refuse(PolicyError::cannot_commit);
   }
+  if (peer == nullptr || peer->recently_active) return refuse(PolicyError::still_alive);
   if (!is_incoming_voter(status.configuration, *known)) return std::nullopt;
   Configuration next = without_member(status.configuration, *known);
   insert(next.learners, *known);
@@ -406,12 +421,18 @@ PolicyResult MembershipPolicy::transfer(const Core& core, const Candidacies& can
   }
   if (to.is_none()) {
     const PeerStatus* best = best_candidate(status, candidacies, [](const PeerStatus&) { return true; });
-    if (best == nullptr) return refuse(PolicyError::nobody_fit);
+    if (best == nullptr) {
+      return refuse(is_any_voters_health_unknown(core, status) ? PolicyError::cannot_commit
+                                                               : PolicyError::nobody_fit);
+    }
     return HandOver{.to = best->member, .by_order = true};
   }
   const auto known = find_member(status.configuration, to);
   if (!known) return refuse(PolicyError::not_member);
   if (status.leader == known) return std::nullopt;
+  if (const PeerStatus* peer = find_peer(status, *known); peer != nullptr && is_health_unknown(core, *peer)) {
+    return refuse(PolicyError::cannot_commit);
+  }
   if (const auto error = reason_cannot_lead(status, candidacies, *known)) return refuse(*error);
   return HandOver{.to = *known, .by_order = true};
 }

@@ -72,7 +72,7 @@ using Decision = std::variant<ChangeMembers, HandOver, StepDown>;
 // those methods.
 enum class PolicyError : std::uint8_t {
   not_leader,        // This node is not the leader, or is handing over. Ask the leader.
-  cannot_commit,     // The leader has no active quorum, or no commit in its term yet. Retry.
+  cannot_commit,     // The leader has no active quorum, or is new and still awaits responses. Retry.
   change_under_way,  // Another membership change is in progress. Retry.
   already_member,    // add: a member already has this id.
   id_lives,          // take_in: another incarnation with this id was active recently.
@@ -115,7 +115,9 @@ class MembershipPolicy {
   // inactive for `lives_ticks`, the applicant replaces it. Repeating the request is harmless.
   [[nodiscard]] PolicyResult take_in(const Core& core, const Member& applicant) const;
 
-  // The next four methods handle an operator's requests.
+  // The next four methods handle an operator's requests. A new leader does not know a peer's health until the
+  // peer responds or one election timeout has passed. Until then, a request that depends on that peer's
+  // health fails with `cannot_commit`.
   //
   // Like take_in(), but fails if any member already has this id.
   [[nodiscard]] PolicyResult add(const Core& core, const Member& added) const;
@@ -152,8 +154,10 @@ class MembershipPolicy {
 
   void track_leader(const Core& core);
   void observe_peers(const Status& status, const Candidacies& candidacies);
-  void count_inactive_ticks(const Status& status, std::uint64_t election_timeout_ticks);
+  void count_inactive_ticks(const Core& core, const Status& status);
   void track_failed_handover(const Status& status);
+  [[nodiscard]] bool is_health_unknown(const Core& core, const PeerStatus& peer) const;
+  [[nodiscard]] bool is_any_voters_health_unknown(const Core& core, const Status& status) const;
   [[nodiscard]] bool was_healthy_for(const Member& member, std::uint64_t ticks) const;
   [[nodiscard]] std::uint64_t with_backoff(std::uint64_t ticks, std::uint32_t times) const;
   [[nodiscard]] NodeHistory history_of(NodeId id) const;
