@@ -48,12 +48,16 @@ Request request_for(std::uint32_t id) {
   return request;
 }
 
-// A node that refuses every admin operation as not_leader, and forwards calls to `leader`.
+// A node that refuses admin operations as not_leader, and forwards calls to `leader`.
 class ForwardingFollower : public LocalNode {
  public:
   ForwardingFollower(const std::string& folder, LocalNode& leader) : LocalNode(folder), leader_(leader) {}
   void run_admin_operation(node::AdminOperation, node::Deadline, node::AdminCallback done) override {
-    done(node::AdminRefused{node::AdminRefusal::not_leader});
+    if (std::exchange(is_losing_leadership, false)) {
+      done(node::AdminOutcomeUnknown{});
+    } else {
+      done(node::AdminRefused{node::AdminRefusal::not_leader});
+    }
   }
   void call_leader(node::CallToLeader call, node::ApiCallback done) override {
     calls.push_back(call);
@@ -66,6 +70,8 @@ class ForwardingFollower : public LocalNode {
   std::vector<node::CallToLeader> calls;
   // The first `lost_responses` calls fail with an unknown outcome, and are not passed to `leader`.
   std::size_t lost_responses = 0;
+  // If true, the next operation has an unknown outcome, as if this node had started it as the leader.
+  bool is_losing_leadership = false;
 
  private:
   LocalNode& leader_;
@@ -185,7 +191,8 @@ TEST_F(AdminOperations, RefusalExplainsTheCauseAndTheRemedy) {
   EXPECT_EQ(unknown.error().outcome, base::Outcome::unknown);
 }
 
-// Every kind of refusal must have a reason, and a message in which all placeholders are filled in.
+// Every kind of refusal except `not_leader` must have a reason, and a message in which all placeholders are
+// filled in.
 TEST_F(AdminOperations, EveryRefusalHasAReasonAndACompleteMessage) {
   for (int refusal = 1; refusal <= static_cast<int>(node::AdminRefusal::older_release); ++refusal) {
     if (refusal == static_cast<int>(node::AdminRefusal::not_leader)) {
@@ -270,6 +277,14 @@ TEST_F(RemovalWithLostResponse, StaysUnknownIfTheSecondAttemptIsRefusedForAnothe
   ASSERT_FALSE(removed);
   EXPECT_EQ(removed.error().outcome, base::Outcome::unknown);
   EXPECT_EQ(follower_.calls.size(), 2U);
+}
+
+TEST_F(RemovalWithLostResponse, IsAlsoRepeatedIfThisNodeStartedItAndThenLostLeadership) {
+  follower_.lost_responses = 0;
+  follower_.is_losing_leadership = true;
+  const auto removed = remove(2);
+  ASSERT_TRUE(removed) << removed.error().message;
+  EXPECT_EQ(removed->position(), 77U);
 }
 
 TEST_F(RemovalWithLostResponse, IsRepeatedOnlyOnce) {

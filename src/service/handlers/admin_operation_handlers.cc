@@ -25,13 +25,10 @@ base::Error outcome_not_seen_error() {
                                "cluster status to see whether it completed.");
 }
 
-// Rewrites an error from forwarding an admin operation to the leader. The call forwarder's messages are meant
-// for other calls, which are forwarded only when this node's state is unusable, and do not tell the operator
-// what to do.
+// Rewrites a refusal from forwarding an admin operation to the leader. The call forwarder's messages are
+// meant for other calls, which are forwarded only when this node's state is unusable, and do not tell the
+// operator what to do.
 base::Error translate_forwarding_error(base::Error error) {
-  if (error.outcome == base::Outcome::unknown) {
-    return outcome_not_seen_error();
-  }
   if (error.node_problem == base::NodeProblem::no_leader || error.reason == "DEADLINE_EXCEEDED") {
     return base::refused(base::Code::unavailable, "NO_LEADER",
                          "This node cannot reach a leader, probably because a majority of the nodes is down "
@@ -61,8 +58,9 @@ bool removes_other_member(const node::AdminOperation& operation, const node::Nod
 // Runs one admin operation, and forwards it if this node is not the leader. Before a node is removed or
 // replaced without `force`, the leader checks that the other nodes have copies of all files (rule 23).
 //
-// A leader that removes itself loses its connections, often before it has responded. So if the response to a
-// forwarded removal of another member is lost, the removal is repeated once. The next leader then either
+// A removal's outcome is unknown if the leader changes meanwhile. That is common, because a leader that
+// removes itself loses its connections, often before it has responded. The node that received the operator's
+// call therefore repeats the removal once, unless it is itself being removed. The next leader then either
 // carries it out, or reports that the node is not a member, which shows that the first attempt succeeded.
 template <class Request, class Response>
 class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCall<Request, Response>> {
@@ -75,7 +73,7 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
         operation_(std::move(operation)),
         fill_(std::move(fill)),
         departing_(departing),
-        may_repeat_(removes_other_member(operation_, call_->node().status())) {}
+        may_repeat_(!call_->is_forwarded() && removes_other_member(operation_, call_->node().status())) {}
 
   void begin() {
     if (!departing_) {
@@ -131,7 +129,7 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
         fail(to_error(operation_, *refused));
       }
     } else if (std::holds_alternative<node::AdminOutcomeUnknown>(outcome)) {
-      call_->fail(outcome_not_seen_error());
+      on_unknown_outcome();
     } else {
       fill_(outcome, call_->response());
       call_->succeed();
@@ -167,12 +165,19 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
       // The call forwarder returns this error if this node has itself become the leader in the meantime.
       // Start again, so that the operation runs here.
       begin();
-    } else if (leader_response.error().outcome == base::Outcome::unknown && may_repeat_ && !is_repeating_) {
-      is_repeating_ = true;
+    } else if (leader_response.error().outcome == base::Outcome::unknown) {
+      on_unknown_outcome();
+    } else {
+      fail(translate_forwarding_error(leader_response.error()));
+    }
+  }
+
+  void on_unknown_outcome() {
+    if (may_repeat_ && !std::exchange(is_repeating_, true)) {
       has_retried_as_leader_ = false;
       begin();
     } else {
-      fail(translate_forwarding_error(leader_response.error()));
+      call_->fail(outcome_not_seen_error());
     }
   }
 
@@ -205,7 +210,7 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
   const FillResponse fill_;
   // Set if the leader must first check that the other nodes have copies of the departing node's files.
   const std::optional<DepartingNode> departing_;
-  const bool may_repeat_;  // Whether the operation is repeated if the leader's response is lost.
+  const bool may_repeat_;  // Whether the operation is repeated if its outcome is unknown.
   bool is_repeating_ = false;
   bool has_retried_as_leader_ = false;
 };
