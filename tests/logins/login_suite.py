@@ -10,13 +10,14 @@ from concurrent.futures import ThreadPoolExecutor
 from fixtures import BUILD, PASSWORD, TIMEOUT_S, Refused, register, retry_while_unavailable, wait_until
 from integration_fixture import IntegrationTest
 from lenient_provider import CLIENT_SECRET, LenientProvider
+from purging import SkippingClock
 
 RECOVERY_CODE = r"\w{4}(?:-\w{4}){5}"
 
 
 class LoginTest(IntegrationTest):
     def totp(self, secret, seconds_ahead=0):
-        return self.command("oathtool", "--totp", "--base32", f"--now=@{int(time.time()) + seconds_ahead}", secret).strip()
+        return self.command("oathtool", "--totp", "--base32", f"--now=@{time.time_ns() // 10**9 + seconds_ahead}", secret).strip()
 
     def enroll(self, token):
         """Sets up an authenticator app, and returns its secret and the recovery codes."""
@@ -100,6 +101,42 @@ class SecondFactors(LoginTest):
         self.assertEqual(self.cli_rows("second-factor", "list")[0]["recoveryCodesLeft"], 9)
         for stored in (base64.b32decode(secret), secret.encode(), recovery_codes[1].encode()):
             self.assertFalse(self.data_folders_contain(stored))
+
+    def test_a_retry_succeeds_although_the_authenticator_code_has_expired(self):
+        clock = self.enterContext(SkippingClock(BUILD))
+        self.start_chat(1)
+        offer = self.call("LoginService/BeginEnrollment", self.ann)
+        request = {"enrollment": offer["enrollment"], "code": self.totp(offer["totpSecret"])}
+        self.assert_refused("code is", "LoginService/AddSecondFactor", self.ann, **request | {"code": "1"})
+        added = self.call("LoginService/AddSecondFactor", self.ann, **request)
+        clock.advance(self.nodes, hours=65 / 3600)
+        self.assertEqual(self.call("LoginService/AddSecondFactor", self.ann, **request), added)
+
+    def test_a_retry_gets_the_recovery_codes_for_two_minutes_although_its_credentials_have_expired(self):
+        clock = self.enterContext(SkippingClock(BUILD))
+        self.start_chat(1)
+        bob, cyd, _ = (register(self.nodes, name) for name in ("bob", "cyd", "dee"))
+        self.cli("admin", "login-policy", "--second-factor", "required")
+        callers = [{"token": self.ann}, {"token": bob}, {"ticket": self.ticket("dee")}, {"token": cyd}]
+        offers = [self.call("LoginService/BeginEnrollment", **caller) for caller in callers]
+        clock.advance(self.nodes, hours=14 / 60)
+        *requests, never_sent = (caller | {"enrollment": offer["enrollment"], "code": self.totp(offer["totpSecret"])}
+                                 for caller, offer in zip(callers, offers))
+        add = "LoginService/AddSecondFactor"
+        responses = [self.call(add, **request) for request in requests]
+        self.call("AccountService/LogOut", bob)
+
+        # After this skip, the codes, the enrollments and the recent logins have all expired.
+        clock.advance(self.nodes, hours=65 / 3600)
+        self.assertEqual([self.call(add, **request) for request in requests], responses)
+        self.assert_refused("(?i)log in again", add, **never_sent)
+        self.assert_refused("(?i)log in again", add, **requests[0] | {"token": cyd})
+        self.assert_refused("Start again", add, **requests[2] | {"ticket": self.ticket("cyd")})
+        self.assert_refused("(?i)log in again", add, **requests[2] | {"ticket": "", "token": cyd})
+
+        clock.advance(self.nodes, hours=1 / 60)
+        for request, refusal in zip(requests, ("(?i)log in again", "ended", "Start again")):
+            self.assert_refused(refusal, add, **request)
 
     def test_the_cli_sets_up_a_required_factor_and_the_operator_resets_it(self):
         self.start_chat(1)

@@ -1,5 +1,7 @@
 // The handlers with which users manage their own second factors: GetLoginMethods, BeginEnrollment,
 // AddSecondFactor, RemoveSecondFactor and CreateRecoveryCodes.
+#include <algorithm>
+
 #include "chat/model/text_normalization.h"
 #include "identity/passkeys.h"
 #include "identity/recovery_codes.h"
@@ -50,21 +52,18 @@ base::Result<chat::AccountId> find_enrolling_account(const CallBase& call, chat:
   return (*stored)->account;
 }
 
-base::Result<chat::SecondFactor> verify_new_factor(const v1::AddSecondFactorRequest& request,
-                                                   const Enrollment& enrollment, const LoginKey& key) {
+// Returns the factor that the request adds. Makes only the checks whose result does not change over time, so
+// the code of an authenticator app is not checked here.
+base::Result<chat::SecondFactor> parse_new_factor(const v1::AddSecondFactorRequest& request,
+                                                  const Enrollment& enrollment, const LoginKey& key) {
   const auto label = chat::check_line(request.label(), "label", kMaxLoginLabelChars);
   if (!label) {
     return std::unexpected(label.error());
   }
   if (!request.has_passkey()) {
-    const auto step = match_current_totp(enrollment.totp_secret(), request.code());
-    if (!step) {
-      return std::unexpected(chat::error_of(chat::Verdict::wrong_code));
-    }
     return chat::SecondFactor{.kind = chat::FactorKind::totp,
                               .label = *label,
-                              .key = seal(key, SealPurpose::totp_secret, enrollment.totp_secret()),
-                              .counter = *step};
+                              .key = seal(key, SealPurpose::totp_secret, enrollment.totp_secret())};
   }
   const v1::PasskeyRegistration& created = request.passkey();
   const auto party = identity::relying_party_of(created.origin());
@@ -90,49 +89,109 @@ base::Result<chat::SecondFactor> verify_new_factor(const v1::AddSecondFactorRequ
                             .counter = passkey->sign_count};
 }
 
-void add_factor_with_ticket(const AddFactorCall& call, chat::AddSecondFactor command) {
-  const auto ticket = parse_ticket(*call, call->request().ticket());
-  if (fail_if_error(*call, ticket)) {
-    return;
-  }
-  const chat::NewToken token = derive_token(*call, call->request().ticket(), call->request().enrollment());
-  command.ticket = *ticket;
-  command.session = token.hash;
-  write_command(call, with_content_digest(std::move(command)),
-                [call, token](const chat::CommandResult& result) {
-                  fill_session(token, result, *call->response().mutable_session());
-                  call->response().set_position(result.position.value());
-                  call->succeed();
-                });
+// Returns the token of the session that a request with a ticket opens.
+chat::NewToken new_session_token(const AddFactorCall& call) {
+  return derive_token(*call, call->request().ticket(), call->request().enrollment());
 }
 
-// Checks the enrollment and the new second factor, and proposes adding that factor. `account` is the caller's
-// account. It is none if the request's ticket is unknown, in which case only the retry of a successful
-// request can succeed.
-void add_verified_factor(const AddFactorCall& call, chat::AccountId account, const LoginKey& key) {
+// Returns a command that holds the request's ticket or session, and no factor yet. Checks only that this
+// cluster has issued the ticket or token, not that it is still valid.
+base::Result<chat::AddSecondFactor> command_with_credentials(const AddFactorCall& call) {
+  if (call->request().ticket().empty()) {
+    const auto session = session_from_token(call->node(), call->authorization());
+    if (!session) {
+      return std::unexpected(session.error());
+    }
+    return chat::AddSecondFactor{.principal = chat::Principal{chat::AccountId(), *session},
+                                 .origin = call->origin()};
+  }
+  const auto ticket = parse_ticket(*call, call->request().ticket());
+  if (!ticket) {
+    return std::unexpected(ticket.error());
+  }
+  return chat::AddSecondFactor{
+      .origin = call->origin(), .ticket = *ticket, .session = new_session_token(call).hash};
+}
+
+void respond_with_added_factor(const AddFactorCall& call, const chat::CommandResult& result) {
+  if (!call->request().ticket().empty()) {
+    fill_session(new_session_token(call), result, *call->response().mutable_session());
+  }
+  call->response().set_position(result.position.value());
+  call->succeed();
+}
+
+// Fails the call with `refusal`, unless an earlier attempt has added the factor within the retry window. The
+// user would otherwise have a second factor without ever having seen the recovery codes (rule 5).
+void refuse_unless_already_added(const AddFactorCall& call, const chat::AddSecondFactor& command,
+                                 const base::Error& refusal) {
+  read_unauthenticated(call, false, [call, command, refusal](chat::Reader& reader, const node::AsOf&) {
+    const auto stored = reader.stored_result(with_content_digest(command));
+    if (!stored || !*stored || (*stored)->verdict != chat::Verdict::done) {
+      call->fail(stored ? refusal : stored.error());
+      return;
+    }
+    const chat::CommandResult& result = **stored;
+    const auto methods = reader.login_methods(result.account);
+    if (fail_if_error(*call, methods)) {
+      return;
+    }
+    const auto added =
+        std::ranges::find(methods->factors, chat::FactorId(result.position.value()), &chat::StoredFactor::id);
+    if (added != methods->factors.end() && is_within_retry_window(*call, added->created_at_unix_ms)) {
+      respond_with_added_factor(call, result);
+    } else {
+      call->fail(refusal);
+    }
+  });
+}
+
+// Checks that the login, the enrollment and the app's code are valid now, and proposes the command. `account`
+// is the result of find_enrolling_account().
+void propose_factor_if_current(const AddFactorCall& call, chat::AddSecondFactor command,
+                               const base::Result<chat::AccountId>& account, const Enrollment& enrollment) {
+  if (!account || account->value() != enrollment.account() ||
+      !is_within_login_window(*call, command.request.id.unix_ms())) {
+    refuse_unless_already_added(call, command,
+                                account ? chat::error_of(chat::Verdict::login_expired) : account.error());
+    return;
+  }
+  if (command.factor.kind == chat::FactorKind::totp) {
+    const auto step = match_current_totp(enrollment.totp_secret(), call->request().code());
+    if (!step) {
+      refuse_unless_already_added(call, command, chat::error_of(chat::Verdict::wrong_code));
+      return;
+    }
+    command.factor.counter = *step;
+  }
+  const auto respond = [call](const chat::CommandResult& result) { respond_with_added_factor(call, result); };
+  if (command.ticket) {
+    write_command(call, with_content_digest(std::move(command)), respond);
+  } else {
+    write_session_command(call, enrollment.request_id(), std::move(command), respond);
+  }
+}
+
+// Opens the request's enrollment, and completes `command` with the new factor and its recovery codes.
+void finish_enrollment(const AddFactorCall& call, chat::AddSecondFactor command,
+                       const base::Result<chat::AccountId>& account, const LoginKey& key) {
   Enrollment enrollment;
   const bool is_authentic =
       unseal_from_client(key, SealPurpose::enrollment, call->request().enrollment(), enrollment);
   const auto id = base::parse_request_id(enrollment.request_id());
-  if (!is_authentic || !id || !is_within_login_window(*call, id->unix_ms()) ||
-      (!account.is_none() && account.value() != enrollment.account())) {
-    call->fail(chat::error_of(chat::Verdict::login_expired));
+  const auto factor = is_authentic && id ? parse_new_factor(call->request(), enrollment, key)
+                                         : std::unexpected(chat::error_of(chat::Verdict::login_expired));
+  if (!factor) {
+    call->fail(account ? factor.error() : account.error());
     return;
   }
-  const auto factor = verify_new_factor(call->request(), enrollment, key);
-  if (fail_if_error(*call, factor)) {
-    return;
-  }
-  chat::AddSecondFactor command{.request = {.id = *id}, .origin = call->origin(), .factor = *factor};
+  command.request.id = *id;
+  command.factor = *factor;
   if (!enrollment.recovery_seed().empty()) {
     command.recovery_hashes =
         add_recovery_codes(enrollment.recovery_seed(), *call->response().mutable_recovery_codes());
   }
-  if (call->request().ticket().empty()) {
-    write_session_command(call, enrollment.request_id(), std::move(command), respond_with_position(call));
-  } else {
-    add_factor_with_ticket(call, std::move(command));
-  }
+  propose_factor_if_current(call, std::move(command), account, enrollment);
 }
 
 }  // namespace
@@ -206,15 +265,14 @@ void begin_enrollment(const CallPtr<v1::BeginEnrollmentRequest, v1::BeginEnrollm
 
 void add_second_factor(const AddFactorCall& call) {
   read_unauthenticated(call, false, [call](chat::Reader& reader, const node::AsOf&) {
-    const std::string& ticket = call->request().ticket();
-    const auto account = find_enrolling_account(*call, reader, ticket);
-    const bool may_be_retry = parse_ticket(*call, ticket).has_value();
-    if ((!may_be_retry && fail_if_error(*call, account)) ||
-        fail_if_error(*call, check_format(*call, kLoginFormat))) {
+    const auto command = command_with_credentials(call);
+    if (fail_if_error(*call, command, check_format(*call, kLoginFormat))) {
       return;
     }
-    with_login_key(call, [call, account = account.value_or(chat::AccountId())](
-                             const LoginKey& key, LoginApi&) { add_verified_factor(call, account, key); });
+    const auto account = find_enrolling_account(*call, reader, call->request().ticket());
+    with_login_key(call, [call, command, account](const LoginKey& key, LoginApi&) {
+      finish_enrollment(call, *command, account, key);
+    });
   });
 }
 

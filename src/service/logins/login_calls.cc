@@ -48,6 +48,11 @@ bool is_within_login_window(const CallBase& call, std::int64_t started_at_unix_m
   return call.node().server_time_unix_ms() - started_at_unix_ms < chat::kLoginWindow_ms;
 }
 
+bool is_within_retry_window(const CallBase& call, std::int64_t succeeded_at_unix_ms) {
+  constexpr std::int64_t kRetryWindow_ms = 120'000;
+  return call.node().server_time_unix_ms() - succeeded_at_unix_ms <= kRetryWindow_ms;
+}
+
 base::Result<chat::SessionLogin> find_callers_login(const CallBase& call, chat::Reader& reader) {
   const auto session = session_from_token(call.node(), call.authorization());
   if (!session) {
@@ -112,10 +117,8 @@ base::Result<std::optional<v1::NewSession>> find_opened_session(const CallBase& 
   if (auto error = first_error(methods, sessions)) {
     return std::unexpected(*std::move(error));
   }
-  constexpr std::int64_t kRetryWindow_ms = 120'000;
   const auto view = std::ranges::find(*sessions, chat::session_id_of(token.hash), &chat::SessionView::id);
-  if (view == sessions->end() ||
-      call.node().server_time_unix_ms() - view->created_at_unix_ms > kRetryWindow_ms) {
+  if (view == sessions->end() || !is_within_retry_window(call, view->created_at_unix_ms)) {
     return std::nullopt;
   }
   v1::NewSession session;

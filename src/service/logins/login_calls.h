@@ -29,6 +29,9 @@ void with_login_key(const CallBasePtr& call, std::move_only_function<void(const 
                                       google::protobuf::Message& message);
 // Whether a login or enrollment that started at this wall time may still continue.
 [[nodiscard]] bool is_within_login_window(const CallBase& call, std::int64_t started_at_unix_ms);
+// Whether a retry may still get the secrets of a call that succeeded at this wall time. The limit of two
+// minutes allows retries, but keeps the secrets from someone who obtains the request later.
+[[nodiscard]] bool is_within_retry_window(const CallBase& call, std::int64_t succeeded_at_unix_ms);
 
 // Returns the login of the caller's session, or an error if the caller is a bot or the session has ended.
 [[nodiscard]] base::Result<chat::SessionLogin> find_callers_login(const CallBase& call, chat::Reader& reader);
@@ -44,8 +47,7 @@ void with_login_key(const CallBasePtr& call, std::move_only_function<void(const 
 [[nodiscard]] chat::NewToken derive_token(const CallBase& call, const std::string& ticket,
                                           std::string_view proof);
 void fill_session(const chat::NewToken& token, const chat::CommandResult& result, v1::NewSession& out);
-// Returns the token's session if an earlier attempt opened it within the last two minutes. The time limit
-// allows retries, but keeps someone who obtains the used ticket later from getting the session.
+// Returns the token's session if an earlier attempt opened it within the retry window.
 [[nodiscard]] base::Result<std::optional<v1::NewSession>> find_opened_session(const CallBase& call,
                                                                               chat::Reader& reader,
                                                                               const chat::NewToken& token);
