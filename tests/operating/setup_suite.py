@@ -143,6 +143,12 @@ class Setup(ProgramTest):
         (self.folder / "qr.pgm").write_bytes(f"P5 {4 * len(rows[0])} {4 * len(rows)} 255\n".encode() + pixels)
         return self.command("zbarimg", "--quiet", "--raw", "--nodbus", "qr.pgm").strip()
 
+    def test_a_leftover_default_folder_makes_the_error_name_the_installed_node(self):
+        (self.folder / "parley-data").mkdir()
+        self.assertNotIn("installed node", self.parley("cluster", "doctor", code=2))
+        (self.first.data / "log").mkdir(parents=True)
+        self.assertIn(f"the installed node's is {self.first.data}", self.parley("cluster", "doctor", code=2))
+
     def test_first_machine_asks_for_its_domain_and_admits_only_the_admin(self):
         host = self.first
         shown = self.run_on_terminal(f"ann@example.org\nHTTPS://LocalHost:{host.http}/\n", *host.flags)

@@ -13,6 +13,14 @@
 namespace parley::cli {
 namespace {
 
+// Returns a hint that names the installed node's data folder, if there is one and it differs from `folder`.
+// The command does not switch to that node by itself, because the user may have meant a test cluster.
+std::string installed_folder_hint(const std::string& folder) {
+  const std::string installed = find_installed_data_folder();
+  return installed.empty() || installed == folder ? ""
+                                                  : fmt::format(" (the installed node's is {})", installed);
+}
+
 // Explains why the admin socket in `folder` could not be opened. `error` is the errno value.
 ExitCode report_connect_error(const CliContext& context, const std::string& folder, int error) {
   switch (error) {
@@ -20,8 +28,8 @@ ExitCode report_connect_error(const CliContext& context, const std::string& fold
     case ENOTDIR:
       return context.fail_usage(
           fmt::format("no node is running with its data in {}; run this command on a node's machine, and "
-                      "specify the node's data folder with --data",
-                      folder));
+                      "specify the node's data folder with --data{}",
+                      folder, installed_folder_hint(folder)));
     case ECONNREFUSED:
       return context.fail(base::refused(base::Code::unavailable, "NO_NODE",
                                         fmt::format("the node with its data in {} is not running; start it, "
