@@ -23,7 +23,19 @@ namespace {
 // The longest time for which a call is retried while the node has not bootstrapped. A node opens its admin
 // socket before it bootstraps, so a script that has just started the node can call too early.
 constexpr std::chrono::milliseconds kMaxBootstrapWait{5'000};
-constexpr std::chrono::milliseconds kBootstrapRetryPause{50};
+constexpr std::chrono::milliseconds kAdminRetryPause{50};
+
+// Returns how long to keep retrying after `error`, measured from the start of the call. At least half of the
+// timeout is left for the last attempt, because a write that times out has an unknown outcome.
+std::chrono::milliseconds retry_period(const base::Error& error, const AdminCallOptions& call) {
+  if (error.reason == "NOT_FOUNDED") {
+    return std::min(kMaxBootstrapWait, call.timeout / 2);
+  }
+  if (call.waits_for_leader && error.reason == "NO_LEADER" && error.outcome == base::Outcome::refused) {
+    return call.timeout / 2;
+  }
+  return {};
+}
 
 // Returns false if a stop is requested.
 bool sleep_unless_stopped(std::chrono::milliseconds length, const std::stop_token& stop) {
@@ -62,9 +74,6 @@ std::optional<base::Error> AdminClient::invoke(const google::protobuf::Message& 
                                                google::protobuf::Message& response,
                                                const AdminCallOptions& call) {
   const auto began = std::chrono::steady_clock::now();
-  // Stop retrying early enough to leave half of the timeout for the last attempt, because a write that times
-  // out has an unknown outcome.
-  const auto last_retry = began + std::min(kMaxBootstrapWait, call.timeout / 2) - kBootstrapRetryPause;
   while (true) {
     grpc::ClientContext context;
     context.set_deadline(to_grpc_deadline(began + call.timeout));
@@ -74,8 +83,8 @@ std::optional<base::Error> AdminClient::invoke(const google::protobuf::Message& 
       return std::nullopt;
     }
     base::Error error = to_attempt_error(status, "the node").error;
-    if (error.reason != "NOT_FOUNDED" || std::chrono::steady_clock::now() > last_retry ||
-        !sleep_unless_stopped(kBootstrapRetryPause, call.stop)) {
+    if (std::chrono::steady_clock::now() + kAdminRetryPause > began + retry_period(error, call) ||
+        !sleep_unless_stopped(kAdminRetryPause, call.stop)) {
       return error;
     }
   }

@@ -1,7 +1,8 @@
 // AdminClient sends an operator's requests to the node on this machine, over the admin socket in the node's
 // data folder. No token is needed, because any process that can open the socket counts as the operator.
-// Unlike Client, it retries only while a node that has just started is not part of a cluster yet, and only
-// for a few seconds. Each call blocks. Several threads may make calls at once.
+// Unlike Client, it never retries a call that may have taken effect. It retries while a node that has just
+// started is not part of a cluster yet. If `waits_for_leader` is set, it also retries while there is no
+// leader. Each call blocks. Several threads may make calls at once.
 #pragma once
 
 #include <chrono>
@@ -21,6 +22,8 @@ namespace parley::client {
 struct AdminCallOptions {
   std::chrono::milliseconds timeout{10'000};
   std::stop_token stop;  // Cancels the call.
+  // If true, a call that is refused because there is no leader is retried for up to half of `timeout`.
+  bool waits_for_leader = false;
 };
 
 class AdminClient {
@@ -59,7 +62,7 @@ class AdminClient {
                              const std::function<base::Result<void>(const v1::BackupResponse&)>& on_piece);
 
  private:
-  // Makes a unary call, and retries it while the node has not bootstrapped. Returns nullopt on success.
+  // Makes a unary call, with the retries described above. Returns nullopt on success.
   std::optional<base::Error> invoke(const google::protobuf::Message& request,
                                     google::protobuf::Message& response, const AdminCallOptions& call);
 

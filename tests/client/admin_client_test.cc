@@ -1,4 +1,4 @@
-// Tests against a fake node that AdminClient waits for the node's bootstrap, but retries nothing else.
+// Tests which errors AdminClient retries, using a fake node.
 #include "client/admin_client.h"
 
 #include <grpcpp/security/server_credentials.h>
@@ -18,9 +18,10 @@ namespace {
 // Serves an admin socket, and refuses the first `refusals` calls with `reason`.
 class StartingNode final : public v1::AdminService::Service {
  public:
-  StartingNode(int refusals, const std::string& reason) : refusals_(refusals) {
+  StartingNode(int refusals, const std::string& reason, v1::Outcome outcome = v1::OUTCOME_REFUSED)
+      : refusals_(refusals) {
     refusal_.set_reason(reason);
-    refusal_.set_outcome(v1::OUTCOME_REFUSED);
+    refusal_.set_outcome(outcome);
     grpc::ServerBuilder builder;
     builder.RegisterService(this);
     builder.AddListeningPort("unix:" + folder_.path() + "/" + base::kAdminSocketName,
@@ -35,10 +36,12 @@ class StartingNode final : public v1::AdminService::Service {
   }
 
   // Makes a call through a new AdminClient. Returns the reason of its refusal, or "done".
-  [[nodiscard]] std::string call(std::chrono::milliseconds timeout) const {
-    const auto result = AdminClient::connect(folder_.path())
-                            .value()
-                            .read<v1::SetChatNameResponse>(v1::SetChatNameRequest(), {.timeout = timeout});
+  [[nodiscard]] std::string call(std::chrono::milliseconds timeout, bool waits_for_leader = false) const {
+    const auto result =
+        AdminClient::connect(folder_.path())
+            .value()
+            .read<v1::SetChatNameResponse>(v1::SetChatNameRequest(),
+                                           {.timeout = timeout, .waits_for_leader = waits_for_leader});
     return result ? "done" : result.error().reason;
   }
   [[nodiscard]] int calls() const { return calls_; }
@@ -60,6 +63,12 @@ TEST(AdminClient, RetriesUntilTheNodeHasBootstrapped) {
 TEST(AdminClient, GivesUpOnANodeThatDoesNotBootstrap) {
   StartingNode node(INT_MAX, "NOT_FOUNDED");
   EXPECT_EQ(node.call(std::chrono::seconds(4)), "NOT_FOUNDED");
+}
+
+TEST(AdminClient, WaitsForALeaderOnRequestUnlessTheCallMayHaveTakenEffect) {
+  EXPECT_EQ(StartingNode(2, "NO_LEADER").call(std::chrono::seconds(60), true), "done");
+  EXPECT_EQ(StartingNode(1, "NO_LEADER", v1::OUTCOME_UNKNOWN).call(std::chrono::seconds(60), true),
+            "NO_LEADER");
 }
 
 TEST(AdminClient, DoesNotRetryOtherRefusals) {

@@ -3,7 +3,6 @@
 import json
 import os
 import pty
-import re
 import shutil
 import signal
 import ssl
@@ -12,13 +11,6 @@ import unittest
 
 from ca_rotation_fixture import RotationTest
 from fixtures import BUILD, TIMEOUT_S, register, send, wait_until
-
-# The errors with which `cluster remove` can end during an election or just after it.
-ELECTION_ERRORS = "cannot reach a leader|leader change is in progress|would have no majority|did not see it finish"
-
-
-class RemovalDisturbed(AssertionError):
-    """An election made `cluster remove` fail before the command reached the CA rotation."""
 
 
 class CaRotation(RotationTest):
@@ -38,11 +30,7 @@ class CaRotation(RotationTest):
             self.assertFalse(file.is_file() and key_line in file.read_bytes(), file)
 
     def wait_for_rotation(self, node: int) -> dict:
-        """Returns the result of `rotate-ca --wait`. Retries the command if it starts during a long election."""
-        def attempt() -> subprocess.CompletedProcess[str] | None:
-            done = self.run_program(BUILD / "parley", "--json", "--timeout", 100, "cluster", "rotate-ca", "--wait", "--data", f"n{node}")
-            return None if "NO_LEADER" in done.stderr else done
-        return json.loads(self.checked_output(wait_until(attempt, "a leader"), 0))
+        return json.loads(self.parley("--json", "--timeout", 100, "cluster", "rotate-ca", "--wait", "--data", f"n{node}"))
 
     def test_rotation_resumes_after_crashes_and_new_machines_wait_for_it(self) -> None:
         cluster = self.start_cluster(3)
@@ -85,40 +73,17 @@ class CaRotation(RotationTest):
         cluster.start_node(4)
 
     def test_remove_offers_the_rotation(self) -> None:
-        try:
-            self.check_remove_offers_the_rotation()
-        except RemovalDisturbed:
-            # The node may be gone, so the removal cannot be repeated. Start over with a new cluster.
-            self.doCleanups()
-            self.setUp()
-            self.check_remove_offers_the_rotation()
-
-    def check_remove_offers_the_rotation(self) -> None:
         cluster = self.start_cluster(4)
-        term_before = cluster.metric(1, "parley_term")
-        token = register(cluster)
-
-        def expect_success(code: int, errors: str) -> None:
-            nonlocal term_before
-            if code != 0 and re.search(ELECTION_ERRORS, errors):
-                send(cluster, token, ["waits for the end of the election"])
-                if cluster.metric(1, "parley_term") > term_before:
-                    raise RemovalDisturbed(errors)
-            self.assertEqual(code, 0, errors)
-            term_before = cluster.metric(1, "parley_term")
-
+        register(cluster)
         remove = [BUILD / "parley", "--timeout", "60", "cluster", "remove", "--force", "--data", self.folder / "n1"]
         self.assertIn("on another machine", self.command(*remove, 1, "--rotate-ca", code=1))
         hinted = subprocess.run([*remove, "4"], input="y\n", capture_output=True, text=True, timeout=TIMEOUT_S)
-        expect_success(hinted.returncode, hinted.stderr)
+        self.assertEqual(hinted.returncode, 0, hinted.stderr)
         self.assertRegex(hinted.stdout, r"^removed node 4; [^\n]*\n$")
         self.assertIn("parley cluster rotate-ca", hinted.stderr)
         self.assertTrue(self.accepts_peer_from(cluster, 1, "tls"))
 
-        send(cluster, token, ["waits for a leader, in case node 4 was the leader"])
-        rotated = self.run_program(*remove, 3, "--rotate-ca")
-        expect_success(rotated.returncode, rotated.stderr)
-        self.assertIn("every node refuses the old key", rotated.stdout)
+        self.assertIn("every node refuses the old key", self.remove_node(3, "--rotate-ca"))
         self.expect_only_new_ca(cluster, [1, 2])
         self.assertEqual((self.folder / "tls3/authority.key").read_text(), (self.folder / "tls/authority.key").read_text())
 
@@ -128,7 +93,7 @@ class CaRotation(RotationTest):
         os.write(keyboard, b" Yes\n")
         asked = subprocess.run([*remove, "2"], stdin=terminal, stdout=terminal, stderr=terminal, timeout=TIMEOUT_S)
         screen = os.read(keyboard, 65_536).decode(errors="replace")
-        expect_success(asked.returncode, screen)
+        self.assertEqual(asked.returncode, 0, screen)
         self.assertIn("Replace the CA now? [y/N]", screen)
         self.assertFalse(self.accepts_peer_from(cluster, 1, "tls2"))
 

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """Tests nodes that are set up as the manual says: joining, lost data folders, changed addresses, and status figures."""
 import json
-import re
 import shutil
 import ssl
 import subprocess
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from fixtures import BUILD, TIMEOUT_S, Cluster, ProgramTest, free_port, inbox, register, send, wait_until
@@ -105,21 +105,27 @@ class Membership(ProgramTest):
         cluster = self.cluster(5)
         cluster.start()
         data = ["--data", cluster.data_folder(1)]
-
-        def remove_as_leader(node: int) -> subprocess.CompletedProcess[str]:
-            wait_until(lambda: f"node {node} is now the leader" in self.parley(
-                "cluster", "transfer", node, *data, code=None), f"node {node} leads")
-            return self.run_program(BUILD / "parley", "--timeout", 60, "cluster", "remove", "--force", "--keep-ca", node, *data)
-
         for leader in (5, 4, 3, 2):
-            # A removal is refused during an election, and until enough followers have responded to the new leader. Only
-            # those refusals are retried. An unknown outcome is the failure that this test looks for.
-            for _ in range(3):
-                done = remove_as_leader(leader)
-                if not re.search("cannot reach a leader|leader change is in progress|would have no majority", done.stderr):
-                    break
-            self.assertIn(f"removed node {leader}; {leader - 1} voter", self.checked_output(done, 0))
+            wait_until(lambda leader=leader: f"node {leader} is now the leader" in self.parley(
+                "cluster", "transfer", leader, *data, code=None), f"node {leader} leads")
+            self.assertIn(f"removed node {leader}; {leader - 1} voter", self.remove_node(leader, "--keep-ca"))
             self.assertEqual(cluster.running.pop(leader).wait(TIMEOUT_S), 0)
+
+    def test_operator_commands_wait_for_a_leader(self) -> None:
+        cluster = self.cluster(3, tls=True)
+        cluster.start()
+        cluster.kill_node(2)
+        cluster.kill_node(3)
+        wait_until(lambda: cluster.metric(1, "parley_leader_id") == 0, "node 1 has no leader")
+        with ThreadPoolExecutor() as pool:
+            waiting = [pool.submit(self.parley, "--timeout", 100, *command.split(), "--data", "n1")
+                       for command in ("cluster remove 3 --force --keep-ca", "cluster rotate-ca --wait", "admin login-policy")]
+            # By the time this command gives up, the three above have received NO_LEADER and are retrying.
+            self.assertIn("cannot reach a leader", self.parley("--timeout", 12, "cluster", "transfer", "--data", "n1", code=3))
+            self.assertFalse(any(command.done() for command in waiting))
+            cluster.start_node(2)
+            for command in waiting:
+                command.result()
 
     def assert_no_warning(self, machines: Machines) -> None:
         for node in machines.ids:

@@ -4,6 +4,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <iostream>
@@ -58,16 +59,27 @@ base::Result<v1::CaRotation> query_rotation(const std::string& data, const clien
 
 bool is_temporary_failure(const base::Error& error) { return exit_code_of(error) == ExitCode::unavailable; }
 
+// Returns `call` with the option to wait for a leader. Only a command's first call waits. Later calls return
+// at once, so that the progress display can report a missing leader.
+client::AdminCallOptions waiting_for_leader(client::AdminCallOptions call) {
+  call.waits_for_leader = true;
+  return call;
+}
+
 base::Result<v1::CaRotation> request_rotation(const std::string& data, const client::AdminCallOptions& call) {
-  for (const auto give_up_at = RotationClock::now() + kRotationStartRetries;;) {
-    auto rotation = rotation_of(
-        call_rotating_node<v1::StartCaRotationResponse>(data, v1::StartCaRotationRequest(), call));
-    if (rotation || !is_temporary_failure(rotation.error()) || call.stop.stop_requested() ||
-        RotationClock::now() >= give_up_at) {
-      return rotation;
-    }
+  const auto attempt = [&data](const client::AdminCallOptions& options) {
+    return rotation_of(
+        call_rotating_node<v1::StartCaRotationResponse>(data, v1::StartCaRotationRequest(), options));
+  };
+  const auto deadline = RotationClock::now() + call.timeout;
+  auto rotation = attempt(waiting_for_leader(call));
+  const auto give_up_at = std::min(deadline, RotationClock::now() + kRotationStartRetries);
+  while (!rotation && is_temporary_failure(rotation.error()) && !call.stop.stop_requested() &&
+         RotationClock::now() < give_up_at) {
     std::this_thread::sleep_for(kRotationPollInterval);
+    rotation = attempt(call);
   }
+  return rotation;
 }
 
 std::string describe_rotation_phase(v1::CaRotationPhase phase) {
@@ -136,7 +148,7 @@ base::Result<v1::CaRotation> follow_rotation(CliContext& context, const std::str
   Progress progress("rotating the CA");
   const client::AdminCallOptions call{.timeout = context.timeout(),
                                       .stop = context.call_options(progress).stop};
-  auto rotation = only_waits ? query_rotation(data, call) : request_rotation(data, call);
+  auto rotation = only_waits ? query_rotation(data, waiting_for_leader(call)) : request_rotation(data, call);
   if (!rotation) {
     return rotation;
   }

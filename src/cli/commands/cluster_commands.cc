@@ -44,7 +44,8 @@ ExitCode run_admin_operation(CliContext& context, const ClusterArgs& args, const
   }
   Progress progress(progress_text);
   const auto outcome = admin->write<Response>(
-      request, {.timeout = context.timeout(), .stop = context.call_options(progress).stop});
+      request,
+      {.timeout = context.timeout(), .stop = context.call_options(progress).stop, .waits_for_leader = true});
   progress.end();
   return context.finish_write(
       outcome, [&format_response](const Response& response) { print_line(format_response(response)); });
@@ -167,8 +168,8 @@ ExitCode verify_cluster(CliContext& context, const ClusterArgs& args) {
     return admin.error();
   }
   Progress progress("comparing the nodes' states");
-  const client::AdminCallOptions call{.timeout = context.timeout(),
-                                      .stop = context.call_options(progress).stop};
+  const client::AdminCallOptions call{
+      .timeout = context.timeout(), .stop = context.call_options(progress).stop, .waits_for_leader = true};
   const auto outcome = admin->write<v1::VerifyNodesResponse>(v1::VerifyNodesRequest(), call);
   const auto* const done = std::get_if<client::Done<v1::VerifyNodesResponse>>(&outcome);
   const auto files =

@@ -38,7 +38,7 @@ class RpcHelper {
                                          const std::string& error_prefix = {}) {
     Progress progress("waiting for a response");
     const auto call = context_.call_options(progress);
-    auto response = admin_ ? admin_->read<Response>(request, {context_.timeout(), call.stop})
+    auto response = admin_ ? admin_->read<Response>(request, admin_options(call))
                            : context_.client().read<Response>(request, call);
     progress.end();
     if (!response) {
@@ -60,7 +60,7 @@ class RpcHelper {
     if constexpr (requires { request.request_id(); }) {
       call.previously_unknown = !request.request_id().empty();
     }
-    return admin_ ? admin_->write<Response>(request, {context_.timeout(), call.stop})
+    return admin_ ? admin_->write<Response>(request, admin_options(call))
                   : context_.client().write<Response>(request, call);
   }
   // Makes a write call and reports its outcome. On success, `on_done(response)` prints the result. With
@@ -140,6 +140,10 @@ class RpcHelper {
   [[nodiscard]] std::expected<std::string, ExitCode> find_web_app_url();
 
  private:
+  [[nodiscard]] client::AdminCallOptions admin_options(const client::CallOptions& call) const {
+    return {.timeout = context_.timeout(), .stop = call.stop, .waits_for_leader = true};
+  }
+
   CliContext& context_;
   std::optional<client::AdminClient> admin_;
 };
