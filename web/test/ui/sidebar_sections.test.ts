@@ -70,3 +70,9 @@ test('held rows get their new counts but keep their places', () => {
   expect(places(held)).toEqual(['rooms #a', 'direct ann', 'direct bob']);
   expect(held[0]?.row.unread).toBe(3);
 });
+
+test('a room that is added while rows are held comes before the direct conversations', () => {
+  const before = arrange([row('#b'), row('ann')], undefined, []);
+  const held = keepPlaces([row('#a'), row('#b'), row('ann')], before);
+  expect(places(held)).toEqual(['rooms #b', 'rooms #a', 'direct ann']);
+});

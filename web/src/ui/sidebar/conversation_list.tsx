@@ -9,7 +9,7 @@ import { LoadMore } from '../controls/load_more';
 import { useTeam } from '../state/team_context';
 import { useView, type DialogName } from '../state/view_state';
 import { Row } from './conversation_row';
-import { arrange, isUnread, keepPlaces, kSections, type PlacedRow, type SectionName } from './sections';
+import { arrange, isUnread, keepPlaces, type PlacedRow, type SectionName } from './sections';
 import { UnreadOutOfSight } from './unread_out_of_sight';
 import { useRowMenu } from './use_row_menu';
 
@@ -155,9 +155,7 @@ export function ConversationList() {
       : arrange(rows, openKey, before.current);
   before.current = isLoaded ? placed : [];
   useLayoutEffect(() => {
-    view.sidebarOrder.value = kSections
-      .flatMap((name) => placed.filter(({ section }) => section === name))
-      .map(({ row }) => row.key);
+    view.sidebarOrder.value = placed.map(({ row }) => row.key);
   });
   if (rows.length === 0 && !app.conversationsLoaded.value) {
     return (

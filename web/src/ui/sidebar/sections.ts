@@ -2,7 +2,7 @@
 import type { Activity } from '../../model/contract/activity';
 import type { ConversationRow } from '../../model/contract/app';
 
-export const kSections = ['unread', 'favorites', 'rooms', 'direct'] as const;
+const kSections = ['unread', 'favorites', 'rooms', 'direct'] as const;
 export type SectionName = (typeof kSections)[number];
 
 export interface PlacedRow {
@@ -69,8 +69,11 @@ const homeOf = (row: ConversationRow): SectionName =>
 // A conversation without a committed message has no time, and is sorted as the newest.
 const time_ms = (row: ConversationRow): number => row.lastAt?.getTime() ?? Number.MAX_SAFE_INTEGER;
 
+const bySection = (a: PlacedRow, b: PlacedRow): number =>
+  kSections.indexOf(a.section) - kSections.indexOf(b.section);
+
 // Rooms that compare as equal keep the model's order, which is by name.
-function compare({ row: a, section }: PlacedRow, { row: b }: PlacedRow): number {
+function compareWithinSection({ row: a, section }: PlacedRow, { row: b }: PlacedRow): number {
   return (
     Number(isDirect(b)) - Number(isDirect(a)) ||
     (isDirect(a) ? time_ms(b) - time_ms(a) : 0) ||
@@ -92,7 +95,7 @@ export function arrange(
     const movesUp = isOpen ? wasOpenUnread : rows.length > kShortList && isUnread(row);
     return { row, section: movesUp ? 'unread' : homeOf(row), staysVisible: isOpen || isUnread(row) };
   });
-  return kSections.flatMap((name) => placed.filter(({ section }) => section === name).sort(compare));
+  return placed.sort((a, b) => bySection(a, b) || compareWithinSection(a, b));
 }
 
 // Returns the current `rows` at the places that they had in `before`, so that no row moves or is hidden. New
@@ -107,5 +110,5 @@ export function keepPlaces(rows: readonly ConversationRow[], before: readonly Pl
   const added = [...current.values()].map(
     (row): PlacedRow => ({ row, section: isDirect(row) ? 'direct' : 'rooms', staysVisible: isUnread(row) }),
   );
-  return [...kept, ...added];
+  return [...kept, ...added].sort(bySection);
 }
