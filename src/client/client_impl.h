@@ -53,9 +53,9 @@ class Client::Impl {
   // or has no time left.
   [[nodiscard]] bool wait_for_retry(const FailoverState& failover, const CallOptions& call,
                                     const base::Error& error) const;
-  // Returns an error that lists the servers that were tried, if every server has refused connections or been
-  // foreign (see client/foreign_servers.h) for FailoverState::Limits::unreachable_timeout. Otherwise returns
-  // nullopt.
+  // Returns an error that lists the servers, if none has been usable for `unreachable_timeout`. A server is
+  // unusable if it refuses connections or is foreign (not a client port of this cluster). If all servers are
+  // foreign, returns nullopt, because FailoverState::record_failure() reports that case.
   [[nodiscard]] std::optional<base::Error> unreachable_error(const FailoverState& failover) const;
 
   const ClientOptions options_;

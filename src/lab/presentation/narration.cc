@@ -170,7 +170,7 @@ std::string describe_leaders(const StepOutcome& before, const StepOutcome& after
 }
 
 // Returns a sentence that counts the messages between the servers, except for periodic ones, and names the
-// most frequent request. Returns an empty string if the count is below kRemarkableMessageCount.
+// most frequent request. Returns "" if there is no request, or if the count is below kRemarkableMessageCount.
 std::string describe_traffic(std::span<const Event> events) {
   std::size_t total = 0;
   std::map<std::string_view, std::size_t> requests_by_type;

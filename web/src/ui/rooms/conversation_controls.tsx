@@ -12,7 +12,7 @@ import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 
 const kLevels: Readonly<Record<NotificationLevel, readonly [label: string, hint: string]>> = {
-  all: ['All messages', 'Notify me of every new message.'],
+  all: ['All messages', 'Notify me of every new message, except in threads that I do not follow.'],
   mentions: ['Mentions', 'Notify me of mentions, replies to me, and threads that I follow.'],
   nothing: [
     'Nothing (mute completely)',
