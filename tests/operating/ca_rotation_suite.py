@@ -10,7 +10,7 @@ import subprocess
 import unittest
 
 from ca_rotation_fixture import RotationTest
-from fixtures import BUILD, TIMEOUT_S, register, send, wait_until
+from fixtures import BUILD, TIMEOUT_S, register, wait_until
 
 
 class CaRotation(RotationTest):
