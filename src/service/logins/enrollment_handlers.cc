@@ -121,7 +121,7 @@ void respond_with_added_factor(const AddFactorCall& call, const chat::CommandRes
   call->succeed();
 }
 
-// Fails the call with `refusal`, unless an earlier attempt has added the factor within the retry window. The
+// Fails the call with `refusal`, unless an earlier attempt added the factor in the last two minutes. The
 // user would otherwise have a second factor without ever having seen the recovery codes (rule 5).
 void refuse_unless_already_added(const AddFactorCall& call, const chat::AddSecondFactor& command,
                                  const base::Error& refusal) {
@@ -172,7 +172,7 @@ void propose_factor_if_current(const AddFactorCall& call, chat::AddSecondFactor 
   }
 }
 
-// Opens the request's enrollment, and completes `command` with the new factor and its recovery codes.
+// Decrypts the request's enrollment, and completes `command` with the new factor and its recovery codes.
 void finish_enrollment(const AddFactorCall& call, chat::AddSecondFactor command,
                        const base::Result<chat::AccountId>& account, const LoginKey& key) {
   Enrollment enrollment;

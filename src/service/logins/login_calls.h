@@ -47,7 +47,7 @@ void with_login_key(const CallBasePtr& call, std::move_only_function<void(const 
 [[nodiscard]] chat::NewToken derive_token(const CallBase& call, const std::string& ticket,
                                           std::string_view proof);
 void fill_session(const chat::NewToken& token, const chat::CommandResult& result, v1::NewSession& out);
-// Returns the token's session if an earlier attempt opened it within the retry window.
+// Returns the token's session if an earlier attempt opened it within the last two minutes.
 [[nodiscard]] base::Result<std::optional<v1::NewSession>> find_opened_session(const CallBase& call,
                                                                               chat::Reader& reader,
                                                                               const chat::NewToken& token);

@@ -67,7 +67,7 @@ class LiteralEscaper {
     return is_one_of(line_.before(at), " \t([<\"'*~") && base::starts_with_web_scheme(text_.substr(at));
   }
 
-  // The web app also ends a link at "**", and would show the following text in bold.
+  // Whether the URL includes `text_[at]`. "**" ends the URL, because the web app starts bold text there.
   [[nodiscard]] bool continues_url(std::size_t at) const {
     return base::continues_url(text_, at) && !text_.substr(at).starts_with("**");
   }
