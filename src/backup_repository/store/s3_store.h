@@ -42,8 +42,8 @@ class S3Store final : public ObjectStore {
   [[nodiscard]] outbound::Request make_request(std::string method, const std::string& target,
                                                std::string_view body = {}) const;
   [[nodiscard]] std::string object_target(const std::string& name) const;
-  // Sends the request, and returns the body of the response if it succeeded. `name` identifies the object in
-  // error messages.
+  // Sends the request, and returns the body of a successful response. Retries a few times with exponential
+  // backoff after a temporary failure. `name` identifies the object in error messages.
   [[nodiscard]] Result<std::string> send(outbound::Request request, const std::string& name,
                                          const std::stop_token& stop);
   [[nodiscard]] Error explain_response(const outbound::Response& response, const std::string& name) const;

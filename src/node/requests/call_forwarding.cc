@@ -61,10 +61,10 @@ bool CallForwarder::try_dispatch(PendingCallPtr& call, SteadyTime now) {
   }
   if (is_leader_) {
     // This node is the leader, so it cannot forward the call.
-    // - If `may_serve_` is true, the node stays the leader. Its state either has just recovered or can be
-    //   written but not read, or the call is an admin operation that arrived before this node became the
-    //   leader. The call fails, and the caller should retry.
-    // - Otherwise the node is handing over, and the call waits for the next leader.
+    // - If `may_serve_` is true, no other leader is expected, so the call fails and the client should retry.
+    //   This happens if the node's state has just recovered, if the state can be written but not read, or if
+    //   an admin operation arrived before this node became the leader.
+    // - Otherwise the node is giving up leadership, so the call waits for the next leader.
     if (may_serve_) {
       fail(*call, base::NodeProblem::state_failed,
            "This node is the leader, but could not serve the call. Try again.");
@@ -110,11 +110,11 @@ void CallForwarder::on_reply(const raft::Member& from, CallReply reply, SteadyTi
     call->done(std::string(response->view()));
   } else if (auto* error = std::get_if<base::Error>(&reply.answer)) {
     // If an earlier attempt may have been executed, a refusal of this attempt leaves the call's outcome
-    // unknown. The exception is a final refusal, which the state machine made when it applied the command
-    // (rule 6).
+    // unknown (rule 6). The exception is a final refusal: a verdict of the state machine that holds for the
+    // whole write. An error counts as final if it has a log position.
     if (is_outcome_unknown(call->details) && error->reason == "REQUEST_ID_FORGOTTEN") {
-      // This refusal is not final although the log decided it, because an earlier attempt may have been
-      // executed and its stored result forgotten since.
+      // Clear the position to mark this refusal as not final. An earlier attempt may have been executed, and
+      // its stored result may have been deleted since.
       error->position = {};
     }
     if (is_outcome_unknown(call->details) && !error->is_final()) {
@@ -175,7 +175,7 @@ void CallForwarder::on_status(const LogStatus& status, SteadyTime now) {
     call->retry_at = now;
   }
   // The previous leader may be stuck or dead, so send idempotent calls to the new leader. The other calls
-  // keep waiting for the previous leader's reply.
+  // could take effect twice if they were resent, so they keep waiting for the previous leader's reply.
   requeue_forwarded(
       [this](const Forwarded& forwarded) {
         return forwarded.call->details.is_idempotent && forwarded.leader != *leader_;

@@ -1,12 +1,12 @@
-// CallForwarder forwards API calls to the leader: admin operations, and other calls while this node's state
-// is unusable (docs/protocol.md, rule 16). On the leader, it decides whether to serve the calls that other
-// nodes forward. A call waits while there is no leader. A call that was not delivered or not served is
-// retried at the current leader until its deadline.
+// CallForwarder forwards API calls to the leader: admin operations, and calls that this node cannot answer
+// because its state is unusable (docs/protocol.md, rule 16). A call that was not delivered or not served is
+// retried until its deadline, but waits for a leader only up to CallLimits::no_leader_timeout. On the leader,
+// this class decides whether to serve the calls that other nodes forward.
 //
-// Outcomes follow the same rule as in WriteForwarder. A write whose reply was lost may have taken effect, so
-// a later attempt that is refused before reaching the log leaves the outcome unknown. Such a write is retried
-// only if it has a request id. Otherwise it fails with an unknown outcome. After a lost reply, a read is
-// retried, but an admin operation is not.
+// If a reply is lost, the leader may have executed the call, so only idempotent calls are retried: reads, and
+// writes with a request id. Admin operations are never idempotent. A write that cannot be retried fails with
+// an unknown outcome. As in WriteForwarder, the outcome is also unknown if the retry of a write is refused
+// before it reaches the log, because the first attempt may have taken effect.
 //
 // Passive. Used only on the core thread.
 #pragma once
@@ -30,7 +30,7 @@ struct CallLimits {
   // The delay before retrying a call that the leader could not serve.
   std::chrono::milliseconds retry_delay{100};
   // An idempotent call is sent again after this long without a reply, because the reply may have been lost.
-  // The interval is meant to be longer than a password check takes, including its time in the queue.
+  // The interval should exceed the time to queue and run a password check, so that slow calls are not resent.
   std::chrono::milliseconds resend_interval{6000};
 };
 
@@ -59,7 +59,7 @@ class CallForwarder {
   // or is about to stop.
   void set_may_serve(bool allowed) { may_serve_ = allowed; }
   void tick(SteadyTime now);
-  // Fails all calls that are still waiting.
+  // Fails all calls of local clients that are waiting to be sent or waiting for a reply.
   void stop();
 
  private:

@@ -13,9 +13,9 @@ namespace parley::node {
 namespace {
 
 constexpr std::size_t kDirectHandlerThreads = 4;
-// The limit of the queue of received requests. It holds all the requests for which the nine members of the
-// largest cluster can be waiting at once, so it overflows only if it also contains requests whose senders
-// have stopped waiting.
+// A received request is dropped if this many are already queued for the handlers. A cluster has at most nine
+// members, and each waits for at most kMaxWaitingRequests responses at a time. The queue is therefore large
+// enough for all requests whose senders are still waiting.
 constexpr std::size_t kMaxQueuedDirectRequests = 9 * DirectRequests::kMaxWaitingRequests;
 constexpr std::chrono::milliseconds kLongestDirectTimeout = std::chrono::hours(1);
 
@@ -191,7 +191,7 @@ base::Result<std::string> DirectRequests::run_handler(const Incoming& incoming) 
     }
     return response;
   } catch (const std::exception&) {
-    // The exception's text is dropped, because a parser may quote its input, which may contain a key.
+    // The error omits the exception's text, because a parser may quote a request that contains a secret key.
     return std::unexpected(base::outcome_unknown(base::Code::internal, "HANDLER_FAILED",
                                                  problem("failed to handle the request")));
   }

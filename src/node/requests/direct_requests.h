@@ -36,14 +36,14 @@ class DirectRequests final : private DirectReceiver {
   DirectRequests& operator=(const DirectRequests&) = delete;
 
   void set_handler(std::string topic, Handler handler);
-  // Starts to run the handlers. Requests that arrive earlier wait, so none fails for lack of a handler that
-  // is about to be set. Call start() and stop() from a single thread.
+  // Starts the handler threads. Requests that arrive before start() are queued, so they do not fail just
+  // because set_handler() has not been called yet. Call start() and stop() from the same thread.
   void start();
   // Fails all waiting and later calls of ask(), and waits for the running handlers.
   void stop();
 
-  // Blocks until the response arrives, the link to `to` goes down, or `timeout` has passed. If the error's
-  // outcome is unknown, the handler may have run.
+  // Sends `body` to the handler for `topic` on node `to`. Blocks until the response arrives, the link goes
+  // down, or `timeout` has passed. After an error with an unknown outcome, the handler may have run.
   [[nodiscard]] base::Result<std::string> ask(base::NodeId to, std::string_view topic, std::string body,
                                               std::chrono::milliseconds timeout);
 

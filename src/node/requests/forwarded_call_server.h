@@ -33,8 +33,8 @@ class ForwardedCallServer {
   // Queues the call. Returns false, and leaves `forward` unchanged, if the calls in progress have reached the
   // limit on their number or size.
   [[nodiscard]] bool serve(const raft::Member& origin, ForwardCall& forward);
-  // Stops the thread. Calls that are still queued are dispatched first, and fail at once because the node is
-  // shutting down.
+  // Passes the calls that are still queued to the handler, and then stops the thread. Does not wait for the
+  // handler to answer them.
   void stop();
 
  private:
@@ -57,8 +57,8 @@ class ForwardedCallServer {
   std::jthread thread_;
 };
 
-// Builds the reply to a forwarded call. An error that is caused by this node's condition, and not by the
-// call, becomes a CallFailure, so that the origin can retry at another leader.
+// Builds the reply to a forwarded call. An error that is caused by this node's condition, such as a shutdown,
+// becomes a CallFailure, so that the forwarding node can retry the call if that is safe.
 [[nodiscard]] CallReply make_reply(std::uint64_t forward_id, base::Result<std::string> result);
 
 }  // namespace parley::node

@@ -1,6 +1,6 @@
-// Freshness computes the age that stale reads report. It stores the last time at which this node's readable
-// state is known to have been current. That is the time at which the node requested the newest successful
-// read barrier whose position the state has reached. Thread-safe.
+// Freshness computes the age that stale reads report: the time since this node's readable state was last
+// known to be current. Once the state has reached the position that a read barrier returned, the state counts
+// as current as of the time at which this node requested that barrier. Thread-safe.
 #pragma once
 
 #include <algorithm>

@@ -9,16 +9,16 @@ namespace {
 constexpr std::size_t kMaxWaitingWrites = 1024;
 // With fewer concurrent writers than this, a batch does not wait for further writes.
 constexpr std::size_t kMinWritersToEstimate = 8;
-// The estimated number of concurrent writers is capped at this value, because larger batches would save
-// little more.
+// No more than this many writers count towards a batch's target size, because larger batches would save
+// little more. This is also the target size of a batch that measures the number of writers.
 constexpr std::size_t kWriterEstimateCap = 128;
 constexpr std::chrono::milliseconds kEstimateLifetime{1000};
 // An estimate of the number of writers that is sharply lower than the previous one expires sooner, because it
 // may have been taken during a brief stall.
 constexpr std::chrono::milliseconds kLoweredEstimateLifetime{50};
 
-// Returns how many writes a batch should wait for, given the number of concurrent writers. That is a little
-// less than half of the writers, because some of their writes are always in transit.
+// Returns how many writes a batch should wait for, given the number of concurrent writers. The aim is two
+// alternating groups of writers. The target is a little less than half, because some writes are in transit.
 std::size_t batch_size_for(std::size_t writers) {
   return writers < kMinWritersToEstimate ? 1 : std::min(writers, kWriterEstimateCap) * 2 / 5;
 }
@@ -32,8 +32,9 @@ std::size_t GroupCommit::target_batch_size(const Waiting& waiting, SteadyTime no
   if (now < estimate_expires_at_) {
     return batch_size_for(estimated_writers_);
   }
-  // The estimate of the number of writers has expired. If there seem to be many writers, wait for the largest
-  // possible batch, whose size becomes the new estimate.
+  // The estimate of the number of writers has expired. If there seem to be many writers, measure their number
+  // again: wait for kWriterEstimateCap writes, or until kMaxBatchDelay has passed. The size of that batch
+  // becomes the new estimate.
   return waiting.writes < kMinWritersToEstimate ? 1 : kWriterEstimateCap;
 }
 

@@ -6,9 +6,9 @@
 // while the batch of one group is being replicated, the other group receives its results and sends its next
 // writes. While the estimated number of writers is small, the leader does not wait for further writes.
 //
-// The number of writers is estimated from how many writes arrive within kMaxBatchDelay. The estimate is
-// updated whenever a batch misses its target size. It expires after at most a second. If many writes are
-// waiting then, the leader waits for as many writes as it can get, to find out whether the number has grown.
+// The number of writers is estimated from how many writes arrive within kMaxBatchDelay. If a batch stays
+// below its target size, its actual size becomes the estimate. An estimate expires after at most a second. If
+// many writes are waiting then, the leader waits for an extra large batch, to measure the number again.
 //
 // Passive. Used only on the core thread.
 #pragma once

@@ -29,8 +29,8 @@ class Permits {
   Permits(const Permits&) = delete;
   Permits& operator=(const Permits&) = delete;
 
-  // Acquires all `count` permits if at least one is free, so the total can exceed the capacity. This lets a
-  // frame of peer messages be accepted as a whole.
+  // Acquires all `count` permits if at least one is free, so in_use() can exceed the capacity. This lets work
+  // that needs several permits, such as a frame of peer messages, be accepted as a whole.
   [[nodiscard]] bool try_acquire(std::size_t count = 1) {
     if (in_use_.fetch_add(count, std::memory_order_relaxed) < capacity_) {
       return true;

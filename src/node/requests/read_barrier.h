@@ -28,8 +28,8 @@ class ReadBarrierRequester {
   ReadBarrierRequester(OrderedLog& log, ReadLimits limits, SteadyTime now);
 
   void submit(PendingRead read);
-  // Requests one barrier for all queued reads. Call this in every loop iteration, before taking the log's
-  // output.
+  // Requests one barrier for all queued reads, if a leader is known. Call this in every loop iteration before
+  // taking the log's output, so that the output includes the request.
   void flush(SteadyTime now, BootTime boot_now);
   // Returns the reads whose barriers succeeded, and keeps the reads of failed barriers for a retry.
   [[nodiscard]] std::vector<ReadyReads> on_barrier_results(const std::vector<BarrierResult>& results);

@@ -21,8 +21,8 @@ base::Error write_overload_error() {
   return error;
 }
 
-// Fails the write because this attempt was refused. The outcome is unknown if an earlier attempt is
-// unresolved.
+// Fails the write with `error`, the refusal of its current attempt. If an earlier attempt may have reached a
+// log and has no result, the write may still take effect, so its outcome is reported as unknown.
 void refuse_attempt(PendingWrite& write, base::Error error) {
   if (write.attempts.may_have_happened()) {
     error.outcome = base::Outcome::unknown;
@@ -36,8 +36,8 @@ bool frees_space(std::string_view bytes) {
   const auto command = chat::decode_command(bytes);
   if (const auto* const failed_login = command ? std::get_if<chat::WrongPassword>(&*command) : nullptr) {
     // A DeleteAccount with a wrong password enters the log as WrongPassword. That frees no space, but must be
-    // accepted whenever DeleteAccount is. Otherwise a full disk would let an attacker test passwords without
-    // the failed logins being counted (rule 18).
+    // accepted whenever DeleteAccount is. Otherwise DISK_FULL would reveal that a password is wrong, and an
+    // attacker could test passwords without the failed logins being counted (rule 18).
     return failed_login->is_for_deletion;
   }
   if (const auto* const changed = command ? std::get_if<chat::ChangeMessage>(&*command) : nullptr) {
@@ -68,8 +68,8 @@ void fail(PendingWrite& write, base::NodeProblem trouble, std::string message) {
 }
 
 void finish(PendingWrite& write, chat::CommandResult result) {
-  // These verdicts store no result and can change with time, so they say nothing about another attempt of the
-  // same write, which may be at an earlier or a later position in the log.
+  // These verdicts leave no stored result, and depend on when the command is applied. Another attempt of the
+  // same write, at an earlier or a later position in the log, can therefore still succeed.
   const bool concerns_only_this_attempt = result.verdict == chat::Verdict::request_id_ahead ||
                                           result.verdict == chat::Verdict::request_id_forgotten ||
                                           result.verdict == chat::Verdict::rate_limited ||

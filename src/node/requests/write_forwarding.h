@@ -71,12 +71,12 @@ class WriteForwarder {
   // Pairs each committed entry with the writer that is waiting for its result, if there is one.
   [[nodiscard]] std::vector<ApplyItem> attach_writers(std::vector<raft::Entry> committed);
   void tick(SteadyTime now);
-  // Fails all writes that are still in the forwarder.
+  // Fails the local writes in the forwarder. Nodes that forwarded writes get a reply that makes them retry.
   void stop();
 
   // Returns true if the forwarder holds no client write, whether local or forwarded by another node.
   [[nodiscard]] bool is_idle() const;
-  // Returns true if there has been no leader for WriteLimits::no_leader_timeout.
+  // Returns true if this node has known no leader for at least WriteLimits::no_leader_timeout.
   [[nodiscard]] bool is_leaderless(SteadyTime now) const;
 
  private:

@@ -20,8 +20,8 @@ namespace {
 
 constexpr std::string_view kStateFilePrefix = "state-";
 constexpr std::string_view kCopyFilePrefix = "copy-";
-// An incoming snapshot is synced in steps of this size. The log is usually on the same disk, and its syncs
-// wait while a step is being written.
+// An incoming snapshot is synced each time this many more bytes have been written, to keep each sync short.
+// The log is usually on the same disk, so one large sync at the end would stall the log's own syncs.
 constexpr std::uint64_t kSnapshotSyncInterval_bytes = 2ULL * 1024 * 1024;
 // Verification runs at only slightly lower priority, because it must reach 50 MB/s, or the sender may compact
 // the log entries that this node needs next. This niceness leaves a quarter of a busy core, which is enough.
