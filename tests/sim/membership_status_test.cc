@@ -64,8 +64,9 @@ TEST(MembershipStatus, ListsVotersThroughoutTheirDemotion) {
       << "the leader enters the joint configuration and leaves it";
 }
 
-// With two of five voters down, a pause of any other node ends the leader's term. The cluster needs the
-// demotion most in that situation, so the elections must not keep putting it off (docs/protocol.md, rule 12).
+// The leader demotes voters that have been unresponsive for 10 seconds to learners (docs/protocol.md, rule
+// 12). With two of five voters down, a pause of any running node causes an election. If each election
+// restarted the 10 seconds, frequent pauses would prevent the demotion just when the cluster needs it most.
 TEST(MembershipStatus, FailedVotersAreDemotedDespiteFrequentElections) {
   SimulatedCluster cluster({.nodes = 5}, {});
   cluster.start();

@@ -8,7 +8,7 @@ parley_test(members_soak SOURCES members_soak.cc DEPENDS parley_soak LABELS proc
 foreach(run faults history)
   parley_test(${run}_soak OWN_NETWORK SOURCES ${run}_soak.cc DEPENDS parley_soak LABELS process TIMEOUT 300)
 endforeach()
-# The regular tests run only one kind of fault: a power failure on all nodes.
+# Of the tests in faults_soak, the regular tests run only the power failure on all nodes.
 set_property(TEST faults_soak APPEND PROPERTY ENVIRONMENT "GTEST_FILTER=PowerFails.*")
 # This test needs the last release, which `./dev soak upgrade` builds, so it is not registered with ctest.
 add_executable(upgrade_soak EXCLUDE_FROM_ALL upgrade_soak.cc)

@@ -64,8 +64,8 @@ class FaultsSoakFixture : public ::testing::Test {
     return nodes;
   }
 
-  // Cuts the power of `nodes` while each is in the middle of a log write, so that their unsynced pages are
-  // lost.
+  // Simulates a power failure on `nodes`: kills them while each is blocked in a sync of its log, and then
+  // reverts the log pages that were written but not synced.
   void lose_power(const std::vector<int>& nodes) {
     for (const int node : nodes) {
       faults(node).set_log_sync(LogSync::stalls);
@@ -79,9 +79,10 @@ class FaultsSoakFixture : public ::testing::Test {
     }
   }
 
-  // Restarts the node and repairs it as an operator would. A node with a damaged log correctly refuses to
-  // start, and is restarted with --reset. A node with a damaged state may repair itself; if it does not, its
-  // state files are deleted.
+  // Starts the node if it is not running. If the node does not become a healthy voter by itself, repairs it
+  // as an operator would:
+  // - A node that has exited, as it should with a damaged log, is started with --reset.
+  // - A node that still runs is assumed to have a damaged state, and is restarted without its state files.
   void restart_and_repair(int node) {
     if (!cluster_.is_running(node)) {
       cluster_.start(node);
@@ -128,8 +129,8 @@ class FaultsSoakFixture : public ::testing::Test {
   int manual_repairs_ = 0;
   int lost_pages_ = 0;
   std::set<int> to_reset_;
-  // The test network has one machine more than there are nodes. Its last machine is behind a NAT gateway, and
-  // no node should run there.
+  // The test network puts its last machine behind a NAT gateway, where no node should run. The network
+  // therefore has one machine more than there are nodes.
   Network network_{kNodes + 1};
   std::vector<NodeFaults> faults_{kNodes};
   Cluster cluster_{options()};
@@ -173,7 +174,8 @@ void PrintTo(const DamageCase& damage, std::ostream* out) { *out << name_of(dama
 
 class DamagedFiles : public FaultsSoakFixture, public ::testing::WithParamInterface<DamageCase> {
  protected:
-  // An attempt can miss, because it samples random pages and a log segment may consist mostly of zeros.
+  // Retries until a file of the node is damaged. flip_bit() searches random pages for a nonzero byte, and may
+  // find none, because a log segment may consist mostly of zeros.
   void damage(int node) {
     EXPECT_TRUE(wait_until([&] { return try_to_damage(node); }))
         << "no file of node " << node << " was damaged";
@@ -300,14 +302,17 @@ TEST_F(PowerFails, OnAllNodesAtOnceLosesNothing) {
   finish_after_power_loss("power lost everywhere", "committed writes lost");
 }
 
-// Two nodes are isolated while the other three, a bare majority, acknowledge a write. One of those three, the
-// victim, loses power. The other two are isolated before the first two are reconnected. The next leader then
-// needs the vote of the restarted victim, which is the only reachable node that has the write.
+// Tests that an acknowledged write survives a power failure on the only reachable node that stores it:
+// 1. Two nodes (the lagging nodes) are isolated. The other three, a bare majority, acknowledge a write.
+// 2. One of those three (the victim) loses power, and the other two (the holders) are isolated.
+// 3. The lagging nodes are reconnected, and the victim restarts.
+// 4. These three nodes elect a leader, which must have the write.
 class PowerFailsAtOne : public PowerFails {
  protected:
   using NodeAction = std::function<void(int node)>;
 
-  // An attempt can miss the scenario on a busy machine, so a round makes up to kMaxAttempts attempts.
+  // On a busy machine, an attempt may fail to leave the victim as the only reachable node with the write, so
+  // a round makes up to kMaxAttempts attempts.
   void run(const NodeAction& isolate, const NodeAction& reconnect) {
     recipient_token_ = sign_up(*cluster_.client(), "recipient");
     sender_token_ = sign_up(*cluster_.client(), "sender");
@@ -324,9 +329,9 @@ class PowerFailsAtOne : public PowerFails {
 
  private:
   static constexpr int kMaxAttempts = 5;
-  // An attempt is abandoned if the lagging nodes have been isolated for this long. The leader demotes a voter
-  // after 10 seconds without a response. The three connected nodes would then be the only voters, and no
-  // longer a bare majority.
+  // An attempt is abandoned if the lagging nodes have been isolated for this long, because the leader demotes
+  // a voter after 10 seconds without a response. The three connected nodes would then be the only voters, and
+  // no longer a bare majority.
   static constexpr std::chrono::seconds kMaxIsolation{8};
 
   struct Roles {
@@ -352,9 +357,10 @@ class PowerFailsAtOne : public PowerFails {
             .holders = {is_victim_leader ? followers[2] : leader, followers[3]}};
   }
 
-  // Sends a message through the bare majority, and returns its position, or 0 if it was not acknowledged.
-  // The kernel of a frozen node still receives appends, which the node processes when it is thawed. So this
-  // first sends enough other messages, one at a time, to fill the leader's window of appends in flight.
+  // Sends a message through the bare majority, and returns its position, or 0 if it was not acknowledged. The
+  // lagging nodes must miss the message, but the kernel of a frozen node still receives appends, which the
+  // node processes when it is thawed. So this first sends filler messages, one at a time, until the leader
+  // has reached its limit of appends in flight and sends no more entries to those nodes.
   [[nodiscard]] std::uint64_t send_to_bare_majority(const Roles& roles, const std::string& body) {
     const auto sender = cluster_.client({roles.holders[0], roles.holders[1], roles.victim});
     sender->set_token(sender_token_);
@@ -366,8 +372,8 @@ class PowerFailsAtOne : public PowerFails {
     return send_text(*sender, "recipient", body);
   }
 
-  // Returns whether the node's log ends before `position` and still names five voters. First waits until the
-  // node has given up on the old leader, so that it has processed the appends that were still on their way.
+  // Returns whether the node's log ends before `position` and its configuration still has five voters. First
+  // waits until the node reports no leader, because by then it has processed any delayed appends.
   [[nodiscard]] bool has_missed(int node, std::uint64_t position) {
     std::optional<v1::GetStatusResponse> status;
     const bool is_leaderless = wait_until([&] {
@@ -388,7 +394,8 @@ class PowerFailsAtOne : public PowerFails {
     workload_->wait_for_more(50);
   }
 
-  // Returns whether the scenario happened. In either case, all nodes run and are connected afterwards.
+  // Returns whether the victim ended up as the only reachable node with the write. In either case, all nodes
+  // run and are connected afterwards.
   [[nodiscard]] bool try_scenario(const Roles& roles, const NodeAction& isolate,
                                   const NodeAction& reconnect) {
     const std::string body = fmt::format("stored on a bare majority in attempt {}", ++attempts_);

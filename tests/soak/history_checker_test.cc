@@ -96,8 +96,8 @@ TEST_F(HistoryCheckerTest, DetectsInboxInWrongOrder) {
   expect_only(Anomaly::reordered);
 }
 
-// The stale read is checked twice. It first reports its true, old position, and then falsely reports a
-// current one. Both must be detected.
+// A read returns outdated messages. If the read reports its true, old position, that position contradicts
+// real time. If it falsely reports the current position, its messages differ from the model's.
 TEST_F(HistoryCheckerTest, DetectsStaleRead) {
   history.push_back(
       make_operation(1, 60, 70, 5, ReadConversation{.peer = 0, .limit = 9, .seen = {{5, 1, false}}}));

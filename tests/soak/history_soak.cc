@@ -1,6 +1,6 @@
-// Checks that the history of sends, reads, marks and deletions is linearizable under faults. In each round,
-// two of five nodes are killed, frozen or cut off, or one of those two instead loses its disk or is removed
-// and rejoins.
+// Checks that the history of sends, reads, marks and deletions is linearizable under faults. Each round picks
+// two of five nodes, and kills, freezes or cuts off each of them. In about a third of the rounds, one of the
+// two goes through a membership change instead: it loses its disk, or it is removed and rejoins.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -101,9 +101,10 @@ class HistorySoak : public ::testing::Test {
     wait_until_voter(cluster_, node);
   }
 
-  // Waits until all nodes are voters again, though not necessarily caught up. A node that was unreachable for
-  // long is demoted, and failing two other nodes then would leave no majority. `witness` had no fault in this
-  // round, so its view of the configuration is current.
+  // Waits until all nodes are voters again, though not necessarily caught up. The leader demotes nodes that
+  // stay unreachable, and with fewer than five voters the next round's two faults could leave no majority.
+  // `witness` must be a node that had no fault in this round, so that its view of the configuration is
+  // current.
   void wait_until_all_are_voters(int witness) {
     EXPECT_TRUE(wait_until([&] { return all_voters(cluster_, witness).size() == kNodes; }));
   }

@@ -22,8 +22,8 @@ using std::chrono::steady_clock;
 
 class MembersSoak : public ::testing::Test {
  protected:
-  // Runs `change`, waits for 200 more sends, and prints the step's duration and the longest gap between
-  // sends.
+  // Runs `change`, waits until 200 more sends are acknowledged, and prints the step's duration and the
+  // longest gap between acknowledgements.
   void step(const std::string& name, const std::function<void()>& change) {
     const auto began = steady_clock::now();
     const std::uint64_t before = workload_.acknowledged();
@@ -36,7 +36,8 @@ class MembersSoak : public ::testing::Test {
   }
 
   // Node 4 joins through --join, and node 5 is added with `parley cluster add`. Node 5 gets a new address,
-  // because the leader may still be dialing the address of a removed node 5, and would add it by itself.
+  // because the leader may still be dialing its address from before a removal. At that address, the leader
+  // would find and add the node before the command does.
   void join_both() {
     cluster_.wipe(4);
     cluster_.start(4);
@@ -77,7 +78,8 @@ class MembersSoak : public ::testing::Test {
           cluster_.start(node);
         }
       }
-      // Ask a survivor, because a restarted node's log may still end with the former five voters.
+      // Ask a node that was not killed. A restarted node may not have received the demotion yet, and would
+      // then report five voters too early.
       EXPECT_TRUE(wait_until([&] { return healthy_voters(cluster_, alive.front()).size() == 5; }));
     });
   }

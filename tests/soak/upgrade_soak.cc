@@ -1,6 +1,7 @@
 // Upgrades a cluster from the last release to this build, under load. One test upgrades the nodes one by one,
-// with a downgrade in between. The other upgrades a node that has fallen far behind. PARLEY_RELEASED is the
-// path of that release's parleyd. `./dev soak upgrade` can also be given an older release.
+// with a downgrade in between. The other upgrades a node that has fallen far behind. The environment variable
+// PARLEY_RELEASED is the path of the old parleyd. `./dev soak upgrade` sets it, and can also be given an
+// older release than the last.
 #include <gtest/gtest.h>
 
 #include <csignal>
@@ -43,7 +44,7 @@ class Upgrade : public ::testing::Test {
                    is_new ? "upgraded" : "of the last release again", workload_.acknowledged(),
                    workload_.take_longest_gap().count());
   }
-  // Creates a file at node 1. Returns the reason if that fails, or else an empty string.
+  // Calls CreateFile at node 1. Returns the error's reason, or an empty string if the call succeeds.
   std::string create_file_error() {
     const auto api = grpc_api(cluster_, {1});
     const CaseContext context{.api = api.get()};
@@ -76,8 +77,8 @@ class Upgrade : public ::testing::Test {
 
 TEST_F(Upgrade, RollingUpgradeWithDowngradeLosesNothing) {
   workload_.wait_for_more(500);
-  // If the last release supports files, they keep working during the upgrade. Otherwise they become available
-  // once the last node is upgraded.
+  // If the last release supports file uploads, CreateFile must keep working during the upgrade. Otherwise it
+  // must be refused until all nodes are upgraded.
   const bool had_files = create_file_error().empty();
   restart_with_version(1, true);
   restart_with_version(2, true);

@@ -12,8 +12,8 @@
 
 namespace parley::testing {
 
-// Each message of a run has a unique number, which its body contains. message_number_of() returns 0 for a
-// body that body_of() did not produce.
+// Each message of a run has a unique number, which its body contains. message_number_of() returns 0 unless
+// the body begins with a text that body_of() produces.
 using MessageNumber = std::uint64_t;
 [[nodiscard]] std::string body_of(MessageNumber number);
 [[nodiscard]] MessageNumber message_number_of(const std::string& body);
@@ -33,7 +33,7 @@ struct Sent {
 };
 struct MarkedRead {
   std::vector<std::uint64_t> requested_ids;
-  // The ids of the messages that the call applied to. Empty if the state machine refused the command.
+  // The ids in the response, including messages that were already read. Empty if the command was refused.
   std::vector<std::uint64_t> applied_ids;
 };
 struct Deleted {

@@ -30,8 +30,8 @@ std::string name_of(const Operation& operation) {
                      operation.position);
 }
 
-// Checks that no operation has a lower position than any operation that completed before it began. A write
-// must have a strictly higher position.
+// Checks that if operation A completed before operation B began, B's position is at least A's. If B is a
+// write, its position must be strictly higher.
 void check_real_time_order(const std::vector<Operation>& history, CheckResult& result) {
   struct TimelineEvent {
     std::chrono::steady_clock::time_point at;

@@ -2,8 +2,8 @@
 // implies.
 //
 // A general linearizability checker must search for a valid order. Here every operation has a log position,
-// which gives the order, so the check costs only a sort. It has two parts:
-// 1. No operation is ordered before an operation that had completed when it began.
+// so sorting by position gives the order. The history is linearizable if that order meets two conditions:
+// 1. If operation A completed before operation B began, B is not ordered before A.
 // 2. A model of the chat that executes the operations in position order returns the recorded responses.
 #pragma once
 

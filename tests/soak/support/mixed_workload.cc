@@ -20,7 +20,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-// The timeout of a call. It is longer than any fault lasts.
+// The timeout of a call, including its retries. It outlasts any fault, so that each call's outcome is known.
 constexpr std::chrono::minutes kCallTimeout{10};
 constexpr std::size_t kReadPageSize = 10;
 constexpr std::size_t kMaxIdsPerChange = 3;
@@ -110,8 +110,8 @@ class MixedWorkload::Device {
     }
   }
 
-  // Marks as read, or deletes, a few of the messages that this device read last. The user's other device may
-  // already have changed them.
+  // Marks as read, or deletes, a few of the messages that this device's last read returned. Any device of the
+  // user, including this one, may have marked or deleted those messages since.
   template <class Request, class Change, class Response>
   void change(client::WriteOutcome<Response> (client::Client::*method)(Request, const client::CallOptions&)) {
     Change change;
@@ -237,8 +237,8 @@ std::map<int, Inboxes> MixedWorkload::inboxes_at(Cluster& cluster, const std::ve
       auto& inbox = all[node][user];
       v1::ListMessagesRequest request;
       request.set_page_size(500);
-      // Use a stale read, so that the result comes from this node's own state. If the node could not read its
-      // state, it would forward a linearizable read to the leader, which would hide the problem.
+      // Use a stale read, so that the result comes from this node's own state. A node with an unreadable
+      // state would forward a linearizable read to the leader, and the test would not notice the damage.
       request.set_stale(true);
       do {
         const auto page = node_client->list_messages(request);

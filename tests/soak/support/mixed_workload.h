@@ -1,8 +1,8 @@
 // MixedWorkload runs many users who send, read, mark and delete messages through all nodes, and records their
 // operations as a history. Each user has one or more devices. Each device is a client on its own thread that
-// makes one call after another, and retries each call until its outcome is known.
+// makes one call after another, and retries each call for up to ten minutes until its outcome is known.
 //
-// The cluster must outlive the workload. Call its methods from one thread only.
+// The cluster must outlive the workload. Call the workload's methods from one thread only.
 #pragma once
 
 #include <atomic>
@@ -49,16 +49,16 @@ class MixedWorkload {
   [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
   // Waits until `sends` further sends are acknowledged. Fails the test after two minutes.
   void wait_for_more(std::uint64_t sends) const;
-  // Returns the longest time between two acknowledged sends since the previous call.
+  // Returns the longest time between two consecutive acknowledged sends since this method was last called.
   [[nodiscard]] std::chrono::milliseconds take_longest_gap();
 
-  // Lets every device complete its current operation, and stops it. All nodes that the devices call must be
-  // reachable.
+  // Stops each device after its current operation. The nodes that the devices call must be reachable, or else
+  // this blocks until those operations time out.
   void finish();
   // The next three methods may be called only after finish().
   [[nodiscard]] const std::vector<Operation>& history() const { return history_; }
-  // Returns a description of each operation that has no place in the history: a failed read, a refused send,
-  // a write whose outcome stayed unknown, or a mark or deletion that was refused before it reached the log.
+  // Describes each failed operation, which history() omits: a failed read, a refused send, a write whose
+  // outcome stayed unknown, or a mark or deletion that was refused without a log position.
   [[nodiscard]] const std::vector<std::string>& errors() const { return errors_; }
   // Waits until `nodes` have applied the whole history, and returns all inboxes from each node's own state.
   [[nodiscard]] std::map<int, Inboxes> inboxes_at(Cluster& cluster, const std::vector<int>& nodes) const;

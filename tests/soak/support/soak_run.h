@@ -18,7 +18,7 @@ namespace parley::testing {
 
 struct SoakOptions {
   int rounds = 1;
-  bool is_short = true;  // True when running as part of the regular tests.
+  bool is_short = true;  // True if PARLEY_ROUNDS is not set, as in the regular tests.
   std::uint64_t seed = 0;
 };
 
@@ -33,8 +33,8 @@ void print_progress(fmt::format_string<Args...> text, Args&&... args) {
   std::fflush(stdout);
 }
 
-// Stops the workload and checks its history against the inboxes at `nodes`. Any anomaly fails the test. After
-// a failure, all data folders and logs are copied to build/<preset>/kept/<name>.
+// Stops the workload and checks its history against the inboxes at `nodes`. An anomaly or workload error
+// fails the test. After any failure, kills the nodes and copies data and logs to build/<preset>/kept/<name>.
 [[nodiscard]] CheckResult finish_and_check(Cluster& cluster, MixedWorkload& workload,
                                            const std::vector<int>& nodes, const std::string& name);
 
