@@ -105,8 +105,8 @@ struct DuePush {
   std::string sender_display_name;  // May be empty.
   bool is_group = false;            // Whether the message's room is a group.
   std::uint32_t count = 1;          // The number of messages that the push announces.
-  // The number for the app's icon: the account's unread activity items plus its unread direct messages. At
-  // most 1,000 direct messages are counted (base::kMaxUnreadCounted). If the sum is 0, the badge is 1.
+  // The number for the app's icon: the account's unread activity items plus up to 1,000 of its unread direct
+  // messages. Conversations with the level `nothing` are left out. If the sum is 0, the badge is 1.
   std::uint32_t badge = 1;
   std::optional<QuietHours> quiet_hours;
 };

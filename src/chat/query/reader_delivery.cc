@@ -119,10 +119,24 @@ class PushCheck {
   Position latest_cause_;
 };
 
+// Counts the account's unread activity items, except for those in rooms with the level `nothing`.
+std::uint32_t count_activity_for_badge(Store& store, AccountId account) {
+  std::uint32_t unread = store.activity.count_unread(account);
+  for (const ConversationPreference& preference : store.preferences.of_account(account)) {
+    if (preference.level != NotificationLevel::nothing) {
+      continue;
+    }
+    if (const auto membership = store.rooms.find_membership(preference.conversation, account)) {
+      unread -= std::min(unread, store.activity.count_unread(membership_key(*membership)));
+    }
+  }
+  return unread;
+}
+
 std::uint32_t app_badge_of(Store& store, AccountId account) {
   const auto direct_messages = static_cast<std::uint32_t>(
       store.delivery.count_unread_direct_messages(account, base::kMaxUnreadCounted));
-  return std::max(store.activity.count_unread(account) + direct_messages, 1U);
+  return std::max(count_activity_for_badge(store, account) + direct_messages, 1U);
 }
 
 }  // namespace

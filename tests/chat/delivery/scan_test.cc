@@ -172,6 +172,20 @@ TEST_F(DeliveryQueriesTest, BadgeCountsUnreadDirectMessagesFromOlderAndNewerAcco
   EXPECT_EQ(due_push(bobs_notices()).value().badge, 3U);
 }
 
+TEST_F(DeliveryQueriesTest, BadgeLeavesOutConversationsWithTheLevelNothing) {
+  post(cat, {.recipient = "bob"});
+  const ConversationId with_cat = due_push(bobs_notices()).value().message.conversation;
+  mention_bob();
+  start = harness.position();
+  write_to_bob();
+  write_to_bob();
+  EXPECT_EQ(due_push(bobs_notices()).value().badge, 4U);
+  set_bobs_level(room, NotificationLevel::nothing);
+  EXPECT_EQ(due_push(bobs_notices()).value().badge, 3U);
+  set_bobs_level(with_cat, NotificationLevel::nothing);
+  EXPECT_EQ(due_push(bobs_notices()).value().badge, 2U);
+}
+
 TEST_F(DeliveryQueriesTest, ReadDirectMessagesAreLeftOut) {
   const MessageId first = write_to_bob();
   const MessageId second = write_to_bob();

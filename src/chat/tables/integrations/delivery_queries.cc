@@ -84,9 +84,10 @@ std::size_t DeliveryQueries::count_unread_direct_messages(AccountId account, std
     return sql_
         .all<int>(
             "SELECT 1 FROM member CROSS JOIN message USING (conversation) WHERE account = ? AND peer > ? AND "
-            "peer < ? AND lane IN (?, ?, ?, ?) LIMIT ?",
-            account, above, below, from, from | kLaneHiddenFromSender, from | kLaneThreadOnly,
-            from | kLaneHiddenFromSender | kLaneThreadOnly, at_most)
+            "peer < ? AND NOT EXISTS (SELECT 1 FROM preference WHERE account = member.account AND "
+            "conversation = member.conversation AND level = ?) AND lane IN (?, ?, ?, ?) LIMIT ?",
+            account, above, below, NotificationLevel::nothing, from, from | kLaneHiddenFromSender,
+            from | kLaneThreadOnly, from | kLaneHiddenFromSender | kLaneThreadOnly, at_most)
         .size();
   };
   const AccountId highest_id(std::numeric_limits<std::int64_t>::max());

@@ -71,7 +71,7 @@ class DeliveryQueries {
   [[nodiscard]] std::vector<AccountId> subscribed_followers(MessageId thread);
 
   [[nodiscard]] std::vector<DeferredChange> deferred_changes_of(MessageId message);
-  // Counts the account's unread messages in all direct conversations, and stops at `limit`.
+  // Counts up to `limit` of the account's unread direct messages. Skips conversations with level `nothing`.
   [[nodiscard]] std::size_t count_unread_direct_messages(AccountId account, std::size_t limit);
 
  private:
