@@ -7,6 +7,7 @@
 
 #include <cstdlib>
 #include <fstream>
+#include <set>
 #include <sstream>
 #include <string>
 #include <string_view>
@@ -79,6 +80,17 @@ TEST(Simulation, KeepsPromisesOfBotsHooksAndPush) {
   }
   EXPECT_TRUE(kinds.empty() || !kRequiresEveryFault)
       << fmt::format("never happened: {}", fmt::join(kinds, ", "));
+}
+
+TEST(Simulation, RunsBothClusterSizesWithAndWithoutUploads) {
+  const SeedRange seeds{.mixes_sizes = true, .last = 2'000};
+  std::set<std::uint32_t> sizes_with_uploads;
+  std::set<std::uint32_t> sizes_without_uploads;
+  for (std::uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {
+    (uploads_files(seed) ? sizes_with_uploads : sizes_without_uploads).insert(seeds.options_for(seed).nodes);
+  }
+  EXPECT_EQ(sizes_with_uploads, (std::set{3U, 5U}));
+  EXPECT_EQ(sizes_without_uploads, (std::set{3U, 5U}));
 }
 
 TEST(Simulation, KeepsPromisesAndEmptiesTheLogsWhilePurgingOften) {

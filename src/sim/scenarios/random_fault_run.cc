@@ -112,10 +112,6 @@ raft::FlowConfig draw_flow(Rng rng) {
 // different bugs.
 bool changes_members(std::uint64_t seed) { return seed % 2 == 0; }
 
-// Only every third seed uploads files. The others do not, because in a run with uploads the simulated
-// operator wipes a disk only while all nodes are ready, so such a run tests fewer wipes.
-bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
-
 // In the seeds with seed % 4 == 1, the clients also send commands that need a newer state format (see
 // SimulatedClients::enable_extra_commands). Half of those seeds also run the ActivityClient. Its commands
 // raise the state format at once, so the other half run without it to test the older formats.
@@ -388,6 +384,10 @@ RunResult RandomFaultRun::run() {
 }
 
 }  // namespace
+
+// Only every third seed uploads files. The others do not, because in a run with uploads the simulated
+// operator wipes a disk only while all nodes are ready, so such a run tests fewer wipes.
+bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
 
 // Adding a client changes everything that happens in a seed's run, so the seed may stop finding a bug that it
 // is known to find. This rule therefore leaves out the first 1,000 seeds, which find the planted bugs in

@@ -40,6 +40,9 @@ struct RunResult {
   Duration virtual_time{0};
 };
 
+// Returns true if the run of this seed includes a client that uploads files.
+[[nodiscard]] bool uploads_files(std::uint64_t seed);
+
 // Returns true if the run of this seed includes the IntegrationClient, which uses bots, hooks and push.
 [[nodiscard]] bool checks_integrations(std::uint64_t seed);
 
