@@ -43,7 +43,7 @@ class IntegrationsApi {
   // pushes.
   virtual void list_deliveries(chat::HookId hook, node::Deadline deadline,
                                Reply<v1::ListDeliveriesResponse> reply) = 0;
-  // Adds a request for an incoming hook to this node's recent deliveries.
+  // Records a post to an incoming hook in this node's list of recent deliveries.
   virtual void record_post(chat::HookId hook, DeliveryAttempt attempt) = 0;
 
   // Checks a URL that a user has entered: its syntax, that it uses HTTPS, and the address rules if its host

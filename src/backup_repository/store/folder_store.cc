@@ -42,7 +42,7 @@ std::unexpected<Error> error_with_remedy(int code, std::string message) {
   return fail(std::move(message));
 }
 
-// Describes errno.
+// Builds an error from errno, for the file operation that has just failed.
 std::unexpected<Error> folder_error(std::string_view verb, const std::string& path) {
   const int code = errno;
   return error_with_remedy(code, base::file_error(verb, path).error());

@@ -66,8 +66,8 @@ class SearchShards {
   // Returns the first message id of the first dirty shard that starts after `after`, or nullopt if none does.
   // A shard is dirty if it may still hold the words of deleted messages, and so needs a purge.
   [[nodiscard]] std::optional<MessageId> next_dirty(MessageId after) const;
-  // Purges the shard that starts at `first`, by rewriting it and its filter. Returns the highest message id
-  // that remains in that shard, or `first` if none remains.
+  // Purges the shard that starts at `first`, by rewriting it and any filter that it has. Returns the highest
+  // message id that remains in the shard. If no message remains, deletes the shard and returns `first`.
   MessageId purge(MessageId first);
   // Whether add_missing_filter() has work left. Shards lack filters if an older Parley release wrote them.
   [[nodiscard]] bool lacks_filters() const { return !awaiting_filter_.empty(); }

@@ -119,7 +119,9 @@ void add_node_metrics(MetricSamples& out, const node::NodeStatus& status) {
 
 void add_peer_and_leader_metrics(MetricSamples& out, const node::NodeStatus& status) {
   for (const auto& peer : status.nodes) {
-    out.gauge("parley_peer_healthy", "1 if this node is in contact with the node in the label.",
+    out.gauge("parley_peer_healthy",
+              "1 if this node is in contact with the node in the label. For this node's own id, 1 if it has "
+              "no problem.",
               peer.healthy ? 1 : 0, "node", std::to_string(peer.id.value()));
   }
   for (const auto& peer : status.nodes) {

@@ -138,8 +138,8 @@ void OutboundPeerConnection::take_over() {
 void OutboundPeerConnection::finish() {
   role_ = Role::finishing;
   wire_->finish();
-  // End the connection after a timeout if it has not closed by then, because the link sends nothing until
-  // this connection has ended.
+  // End the connection after a timeout if it has not closed by then, because PeerLink sends nothing on the
+  // replacement connection until this one has ended.
   context_.loop->post_after(context_.options.handshake_timeout, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
       self->end({});

@@ -69,7 +69,7 @@ void fail(PendingWrite& write, base::NodeProblem trouble, std::string message) {
 
 void finish(PendingWrite& write, chat::CommandResult result) {
   // These verdicts leave no stored result, and depend on when the command is applied. Another attempt of the
-  // same write, at an earlier or a later position in the log, can therefore still succeed.
+  // same write, at another position in the log, may therefore have succeeded or may still succeed.
   const bool concerns_only_this_attempt = result.verdict == chat::Verdict::request_id_ahead ||
                                           result.verdict == chat::Verdict::request_id_forgotten ||
                                           result.verdict == chat::Verdict::rate_limited ||

@@ -33,7 +33,7 @@ inline constexpr const char* kRestoringFolder = "restoring";
 inline constexpr const char* kInitialStateFile = "state.db";
 // The snapshot that is being received.
 inline constexpr std::string_view kIncomingSnapshotFile = "incoming.db";
-// The name under which a diverged or damaged state is kept for inspection.
+// A state that has diverged, or that was found damaged at startup, is kept under this name for inspection.
 inline constexpr const char* kQuarantinedFile = "state.db.given-up";
 // Renames `file` and its companion files to kQuarantinedFile. No writer may have the state open. Readers that
 // have it open are not disturbed.

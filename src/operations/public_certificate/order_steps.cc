@@ -46,8 +46,9 @@ void abandon_order(StepContext& context, const acme::Error& error) {
 }
 
 // Backs off after a failed request. If the ACME server does not know the account or has deactivated it, this
-// also forgets the account, so that the next attempt registers a new one. Use it only for requests that every
-// valid account may send, because only then does "unauthorized" prove that the account is invalid.
+// also forgets the account and its order, so that the next attempt registers a new account. Use it only for
+// requests that the account may always send while it is valid. Only then does "unauthorized" prove that the
+// account is invalid.
 void back_off_or_forget_account(StepContext& context, std::string_view action, const acme::Error& error) {
   if (error.problem_type == "accountDoesNotExist" || error.problem_type == "unauthorized") {
     context.state.account = {};

@@ -52,10 +52,10 @@ base::Result<chat::AccountId> find_enrolling_account(const CallBase& call, chat:
   return (*stored)->account;
 }
 
-// Returns the factor that the request adds. Makes only the checks whose result does not change over time, so
-// the code of an authenticator app is not checked here.
-base::Result<chat::SecondFactor> parse_new_factor(const v1::AddSecondFactorRequest& request,
-                                                  const Enrollment& enrollment, const LoginKey& key) {
+// Returns the factor that the request adds, after verifying a passkey's registration. Makes only the checks
+// whose result does not change over time, so the code of an authenticator app is not checked here.
+base::Result<chat::SecondFactor> validate_new_factor(const v1::AddSecondFactorRequest& request,
+                                                     const Enrollment& enrollment, const LoginKey& key) {
   const auto label = chat::check_line(request.label(), "label", kMaxLoginLabelChars);
   if (!label) {
     return std::unexpected(label.error());
@@ -179,7 +179,7 @@ void finish_enrollment(const AddFactorCall& call, chat::AddSecondFactor command,
   const bool is_authentic =
       unseal_from_client(key, SealPurpose::enrollment, call->request().enrollment(), enrollment);
   const auto id = base::parse_request_id(enrollment.request_id());
-  const auto factor = is_authentic && id ? parse_new_factor(call->request(), enrollment, key)
+  const auto factor = is_authentic && id ? validate_new_factor(call->request(), enrollment, key)
                                          : std::unexpected(chat::error_of(chat::Verdict::login_expired));
   if (!factor) {
     call->fail(account ? factor.error() : account.error());

@@ -16,7 +16,7 @@ struct ByteRange {
   std::size_t end = 0;
 };
 
-utf8proc_int32_t code_point_at(const MarkedLine& line, std::size_t at) {
+utf8proc_int32_t code_point_or_space_at(const MarkedLine& line, std::size_t at) {
   utf8proc_int32_t code_point = ' ';
   if (at < line.text.size()) {
     utf8proc_iterate(reinterpret_cast<const utf8proc_uint8_t*>(&line.text[at]),
@@ -25,11 +25,11 @@ utf8proc_int32_t code_point_at(const MarkedLine& line, std::size_t at) {
   return code_point;
 }
 
-utf8proc_int32_t code_point_before(const MarkedLine& line, std::size_t at) {
+utf8proc_int32_t code_point_or_space_before(const MarkedLine& line, std::size_t at) {
   while (at > 0 && base::is_continuation_byte(line.text[at - 1])) {
     --at;
   }
-  return at == 0 ? ' ' : code_point_at(line, at - 1);
+  return at == 0 ? ' ' : code_point_or_space_at(line, at - 1);
 }
 
 bool has_category(utf8proc_int32_t code_point, std::initializer_list<utf8proc_category_t> categories) {
@@ -47,25 +47,25 @@ bool may_insert_at(const MarkedLine& line, std::size_t at) {
 }
 
 bool can_open_at(const MarkedLine& line, std::size_t at) {
-  const auto previous = code_point_before(line, at);
+  const auto previous = code_point_or_space_before(line, at);
   const bool follows_boundary = is_unicode_space(previous) || is_one_of(line.before(at), "([{\"'");
   const bool starts_code = line.at(at) == '`' && !line.marks[at].is_literal;
   const bool starts_word =
       is_alphanumeric(line.at(at)) || is_one_of(line.at(at), "\"'#@") || starts_code ||
-      has_category(code_point_at(line, at),
+      has_category(code_point_or_space_at(line, at),
                    {UTF8PROC_CATEGORY_LU, UTF8PROC_CATEGORY_LL, UTF8PROC_CATEGORY_LO, UTF8PROC_CATEGORY_ND,
                     UTF8PROC_CATEGORY_SC, UTF8PROC_CATEGORY_SO, UTF8PROC_CATEGORY_PS, UTF8PROC_CATEGORY_PI});
   return may_insert_at(line, at) && follows_boundary && starts_word;
 }
 
 bool can_close_at(const MarkedLine& line, std::size_t at) {
-  const auto next = code_point_at(line, at);
+  const auto next = code_point_or_space_at(line, at);
   const bool is_cjk_punctuation = next == U'、' || next == U'。' || next == U'，' || next == U'：';
   const bool ends_sentence =
       is_one_of(line.at(at), ".,;:!?") && !is_alphanumeric(line.at(at + 1)) && line.at(at + 1) != '_';
   const bool ends_word = is_unicode_space(next) || is_one_of(line.at(at), ")]}\"'-") || ends_sentence;
   return may_insert_at(line, at) && (ends_word || is_cjk_punctuation) &&
-         !is_unicode_space(code_point_before(line, at)) && !is_one_of(line.before(at), "/\\(*~");
+         !is_unicode_space(code_point_or_space_before(line, at)) && !is_one_of(line.before(at), "/\\(*~");
 }
 
 // Returns the part of `run` that emphasis markers can surround, which may be empty. If a marker is not
