@@ -21,7 +21,7 @@ packages_test=(
   curl=curl iproute2=ip iptables=iptables tmux=tmux faketime=faketime procps=pgrep chromium=chromium
   apache2-bin=apache2 python3-grpcio python3-yaml grpc-proto nghttp2-client=h2load openssl=openssl
   libnss3-tools=certutil zbar-tools=zbarimg zstd=zstd zsh=zsh fish=fish chromium-headless-shell=chromium-headless-shell
-  apprise=apprise python3-protobuf oathtool=oathtool
+  apprise=apprise python3-protobuf oathtool=oathtool locales
   "${packages_package[@]}"
 )
 packages_lint=(

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cstdlib>
 #include <string>
+
+#include "base/text/ascii_case.h"
 
 namespace parley::args {
 namespace {
@@ -15,9 +16,7 @@ bool is_digit(char c) { return c >= '0' && c <= '9'; }
 std::optional<bool> parse_legacy_boolean(std::string_view value) {
   constexpr std::array<std::string_view, 8> kTrue = {"true", "yes", "on", "enable", "t", "y", "+", "{}"};
   constexpr std::array<std::string_view, 7> kFalse = {"false", "no", "off", "disable", "f", "n", "-"};
-  std::string text(value);
-  std::ranges::transform(text, text.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const std::string text = base::to_lower_ascii(value);
   if (std::ranges::find(kTrue, text) != kTrue.end()) {
     return true;
   }

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <cmath>
 #include <utility>
 
+#include "base/text/ascii_case.h"
 #include "base/text/trim_and_split.h"
 
 namespace parley::args {
@@ -81,9 +81,7 @@ ValueParser size_into(std::optional<std::uint64_t>& into_bytes) {
     const std::string_view text = base::trimmed(value);
     double number = -1;
     const char* const end = std::from_chars(text.begin(), text.end(), number, std::chars_format::fixed).ptr;
-    std::string unit(base::trimmed({end, text.end()}));
-    std::ranges::transform(unit, unit.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    std::string unit = base::to_lower_ascii(base::trimmed({end, text.end()}));
     const std::size_t power = std::string_view("kmgt").find(unit[0]) + 1;
     unit.erase(0, power == 0 ? 0 : 1);
     const bool is_binary = power != 0 && unit == "ib";

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "backup_repository/store/text.h"
+#include "base/text/ascii_case.h"
 #include "base/text/trim_and_split.h"
 
 namespace parley::backup_repository {
@@ -45,7 +46,7 @@ constexpr std::array<RetentionRule, 6> kRetentionRules{{
 
 std::expected<RetentionPolicy, std::string> parse_retention_policy(std::string_view text) {
   constexpr unsigned kMaxCount = 1'000;
-  const std::string lower = lower_case(base::trimmed(text));
+  const std::string lower = base::to_lower_ascii(base::trimmed(text));
   std::vector<std::string_view> words = split_at(" \t,;=:", lower);
   if (words.size() == 1) {
     words.emplace_back("recent");

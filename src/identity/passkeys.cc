@@ -6,6 +6,7 @@
 #include <bit>
 
 #include "base/byte_reader.h"
+#include "base/text/ascii_case.h"
 #include "identity/cbor_map.h"
 #include "identity/cose_key.h"
 #include "identity/json_fields.h"
@@ -89,9 +90,7 @@ Result<RelyingParty> relying_party_of(std::string_view origin) {
   if (url->is_host_numeric) {
     return invalid("Passkeys do not work at an IP address. Open the chat by its host name.");
   }
-  std::string host = url->host;
-  std::ranges::transform(host, host.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
+  const std::string host = base::to_lower_ascii(url->host);
   if (!url->is_https && host != "localhost" && !host.ends_with(".localhost")) {
     return invalid("Passkeys need HTTPS, except on localhost.");
   }

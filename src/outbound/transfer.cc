@@ -3,10 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <iterator>
 #include <utility>
 #include <vector>
+
+#include "base/text/ascii_case.h"
 
 namespace parley::outbound {
 namespace {
@@ -24,11 +25,6 @@ CurlList to_curl_list(const std::vector<std::string>& lines) {
   return {list, &curl_slist_free_all};
 }
 
-std::string to_lower_ascii(std::string text) {
-  std::ranges::transform(text, text.begin(), [](unsigned char c) { return std::tolower(c); });
-  return text;
-}
-
 std::string bracket_ipv6(const std::string& address) {
   return address.contains(':') ? "[" + address + "]" : address;
 }
@@ -43,7 +39,7 @@ std::vector<std::string> header_lines(const Request& request) {
   for (const auto& [name, value] : request.headers) {
     // libcurl takes "Name:" as an instruction to omit a header, and "Name;" as a header with an empty value.
     lines.push_back(value.empty() ? name + ";" : name + ": " + value);
-    has_content_type = has_content_type || to_lower_ascii(name) == "content-type";
+    has_content_type = has_content_type || base::to_lower_ascii(name) == "content-type";
   }
   if (has_body(request) && !has_content_type) {
     // Without this header, libcurl would label the body as an HTML form.
@@ -130,7 +126,7 @@ Response make_response(CURL* transfer, std::string body) {
   constexpr int kLastRequest = -1;
   for (curl_header* header = curl_easy_nextheader(transfer, CURLH_HEADER, kLastRequest, nullptr);
        header != nullptr; header = curl_easy_nextheader(transfer, CURLH_HEADER, kLastRequest, header)) {
-    response.headers.emplace_back(to_lower_ascii(header->name), header->value);
+    response.headers.emplace_back(base::to_lower_ascii(header->name), header->value);
   }
   return response;
 }

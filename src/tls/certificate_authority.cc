@@ -2,13 +2,13 @@
 
 #include <openssl/core_names.h>
 #include <openssl/hmac.h>
-#include <strings.h>
 
 #include <algorithm>
 #include <array>
 #include <cctype>
 
 #include "base/hex.h"
+#include "base/text/ascii_case.h"
 #include "tls/openssl.h"
 
 namespace parley::tls {
@@ -29,9 +29,7 @@ bool is_host_name(const std::string& name) {
 }
 
 bool is_in_domain(const std::string& host, std::string_view domain) {
-  const std::string name = "." + host;
-  const std::string end = "." + std::string(domain);
-  return name.size() >= end.size() && ::strcasecmp(name.c_str() + name.size() - end.size(), end.c_str()) == 0;
+  return base::to_lower_ascii("." + host).ends_with("." + base::to_lower_ascii(domain));
 }
 
 // Builds and signs a certificate for a newly generated key.

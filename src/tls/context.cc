@@ -1,10 +1,8 @@
 #include "tls/context.h"
 
-#include <strings.h>
-
-#include <algorithm>
 #include <ranges>
 
+#include "base/text/ascii_case.h"
 #include "tls/openssl.h"
 
 namespace parley::tls {
@@ -88,8 +86,7 @@ std::string_view hello_extension(SSL* ssl, unsigned type, std::size_t header_byt
 }
 
 bool is_for_host(const std::optional<HostCertificates::Entry>& entry, std::string_view host) {
-  return entry && entry->host.size() == host.size() &&
-         ::strncasecmp(entry->host.c_str(), host.data(), host.size()) == 0;
+  return entry && base::equals_ignoring_case(entry->host, host);
 }
 
 }  // namespace

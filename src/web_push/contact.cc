@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/ascii_case.h"
 #include "base/text/trim_and_split.h"
 #include "web_push/url.h"
 
@@ -17,7 +18,7 @@ constexpr std::array<std::string_view, 3> kNonPublicSuffixes = {".localhost", ".
 
 // Whether `host` has the form of a public domain name. Makes no DNS lookup. Returns false for an IP address.
 bool is_public_domain(std::string_view host) {
-  const std::string name = in_lower_case(host);
+  const std::string name = base::to_lower_ascii(host);
   const std::size_t last_dot = name.rfind('.');
   return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.") == std::string::npos &&
          last_dot != std::string::npos && !name.starts_with('.') && !name.contains("..") &&
@@ -41,7 +42,7 @@ std::expected<ContactParts, std::string> split_contact_url(std::string_view url)
 }
 
 std::expected<ContactParts, std::string> split_contact_email(std::string_view email) {
-  if (in_lower_case(email).starts_with(kMailtoPrefix)) {
+  if (base::starts_with_ignoring_case(email, kMailtoPrefix)) {
     email = base::trimmed(email.substr(kMailtoPrefix.size()));
   }
   if (!is_visible_ascii(email) || std::ranges::count(email, '@') != 1 || email.starts_with('@') ||

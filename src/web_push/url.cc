@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/ascii_case.h"
 #include "outbound/destination.h"
 
 namespace parley::web_push {
@@ -11,15 +12,8 @@ bool is_visible_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
 }
 
-std::string in_lower_case(std::string_view ascii) {
-  std::string lower(ascii);
-  std::ranges::transform(lower, lower.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-  return lower;
-}
-
 std::expected<base::Address, std::string> server_of_https_url(std::string_view url) {
-  if (!in_lower_case(url).starts_with("https://")) {
+  if (!base::starts_with_ignoring_case(url, "https://")) {
     return std::unexpected("the URL must begin with https://");
   }
   if (!is_visible_ascii(url)) {

@@ -7,6 +7,7 @@
 
 #include "base/ensure.h"
 #include "base/hex.h"
+#include "base/text/ascii_case.h"
 #include "base/text/link_syntax.h"
 #include "base/text/normalize_text.h"
 #include "base/text/trim_and_split.h"

@@ -5,6 +5,7 @@
 
 A function has at most 70 lines and a file at most 800. Headers have `#pragma once`. Tests do not sleep to wait for a
 result. No line has a marker of unfinished work, a path of one developer's machine, or trailing white space.
+Code in src/ does not convert case with the functions of the C library, which depend on the locale.
 
 --self-check first verifies that each rule catches a deliberate violation.
 """
@@ -21,6 +22,7 @@ MAX_FILE_LINES = 800
 
 UNFINISHED_MARKERS = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 MACHINE_PATHS = re.compile(r"(?<![\w.])/(home|root|work)/\w")
+LOCALE_CASE_FUNCTIONS = re.compile(r"\b(tolower|toupper|strcasecmp|strncasecmp|strcasestr)\b")
 SLEEPS = re.compile(r"\b(sleep_for|sleep_until|usleep|nanosleep|absl::SleepFor)\b|(?<![\w.:>])sleep\(")
 # Tests wait for a condition with wait_until, which may sleep between two polls.
 SLEEPS_ALLOWED = re.compile(r"(^|/)wait_until\.(h|cc)$")
@@ -105,6 +107,8 @@ def check(name: str, text: str) -> Iterator[str]:
             yield f"{name}:{number}: names a folder of one machine: {line.strip()[:80]}"
         if name.startswith("tests/") and SLEEPS.search(line) and not SLEEPS_ALLOWED.search(name):
             yield f"{name}:{number}: sleeps; wait for a condition with a deadline: {line.strip()[:80]}"
+        if name.startswith("src/") and LOCALE_CASE_FUNCTIONS.search(line):
+            yield f"{name}:{number}: depends on the locale; use base/text/ascii_case.h: {line.strip()[:80]}"
         if line.rstrip() != line:
             yield f"{name}:{number}: white space at the end of the line"
 
@@ -130,6 +134,7 @@ def self_check() -> Iterator[str]:
         "tests/a/i.cc": "void f() { std::this_thread::sleep_for(100ms); }\n",
         "src/a/j.cc": "int x; \n",
         "src/a/k.cc": 'auto folder = "/ho' + 'me/ann/data";\n',
+        "src/a/l.cc": "int f(int c) { return std::tolower(c); }\n",
     }
     for name, text in clean.items():
         for problem in check(name, text):

@@ -1,8 +1,10 @@
 """Tests registration, invitations, sessions and the login rate limit on real nodes."""
 import contextlib
+import os
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from unittest import mock
 
 from fixtures import PASSWORD, CliTest, LoginClient, register, request_id, wait_until
 
@@ -64,6 +66,16 @@ class Accounts(CliTest):
         for file in [self.nodes.log_file(2), *(self.folder / "n2").rglob("*")]:
             for secret in (invitation.strip()[-32:], reset.strip()[-32:], "plum kettle river"):
                 self.assertFalse(file.is_file() and secret.encode() in file.read_bytes(), file)
+
+    def test_commands_work_in_a_turkish_locale(self) -> None:
+        # In Turkish, "I" is not the upper case of "i", so the C library converts neither letter into the other.
+        self.command("localedef", "--inputfile=tr_TR", "--charmap=UTF-8", self.folder / "tr_TR.UTF-8")
+        self.run_as("ann", "register", "ann")
+        with mock.patch.dict(os.environ, LOCPATH=str(self.folder), LC_ALL="tr_TR.UTF-8"):
+            self.assertEqual(self.command("locale", "language"), "Turkish\n")
+            self.run_as("ann", "admin", "registration", "invitation")
+            self.run_as("ann", "login", "ann")
+            self.assertIn("logged in", self.run_as("ann", "admin", "audit"))
 
     def test_sessions_show_device_and_trust_forwarded_address_only_from_proxies(self) -> None:
         self.run_as("ann", "register", "ann")

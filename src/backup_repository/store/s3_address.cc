@@ -4,6 +4,7 @@
 #include <cctype>
 
 #include "backup_repository/store/text.h"
+#include "base/text/ascii_case.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 #include "outbound/destination.h"
@@ -38,7 +39,9 @@ std::string_view region_in_endpoint(std::string_view endpoint) {
 
 }  // namespace
 
-bool is_s3_location(std::string_view text) { return lower_case(base::trimmed(text)).starts_with("s3:"); }
+bool is_s3_location(std::string_view text) {
+  return base::starts_with_ignoring_case(base::trimmed(text), "s3:");
+}
 
 std::expected<S3Location, std::string> parse_s3_location(std::string_view text) {
   constexpr std::string_view kScheme = "s3://";
@@ -46,7 +49,7 @@ std::expected<S3Location, std::string> parse_s3_location(std::string_view text) 
   // together.
   constexpr std::size_t kMaxLocationBytes = 512;
   text = base::trimmed(text);
-  if (!lower_case(text).starts_with(kScheme) || text.substr(kScheme.size()).contains("://")) {
+  if (!base::starts_with_ignoring_case(text, kScheme) || text.substr(kScheme.size()).contains("://")) {
     return std::unexpected(
         "expected s3://BUCKET or s3://BUCKET/PREFIX; the server's URL belongs in s3-endpoint");
   }
@@ -70,7 +73,7 @@ std::expected<S3Location, std::string> parse_s3_location(std::string_view text) 
 }
 
 std::expected<std::string, std::string> parse_s3_endpoint(std::string_view text) {
-  std::string url = lower_case(base::trimmed(text));
+  std::string url = base::to_lower_ascii(base::trimmed(text));
   if (url.empty()) {
     return std::unexpected(
         "must be set to the URL of the S3 server, such as https://s3.eu-central-1.amazonaws.com");

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "backup_repository/store/text.h"
+#include "base/text/ascii_case.h"
 #include "base/text/normalize_text.h"
 #include "base/text/trim_and_split.h"
 
@@ -23,7 +24,7 @@ std::string without_quotes(std::string_view text) {
 
 // Stores `value` in the field that `label` names. Returns false if the label is not known.
 bool set_credential(S3Credentials& credentials, std::string_view label, std::string_view value) {
-  std::string name = lower_case(label);
+  std::string name = base::to_lower_ascii(label);
   std::erase_if(name, [](char c) { return c < 'a' || c > 'z'; });
   if (name.ends_with("secretaccesskey") || name.ends_with("secretkey")) {
     credentials.secret_access_key = without_quotes(value);

@@ -2,22 +2,12 @@
 #pragma once
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <optional>
-#include <string>
 #include <string_view>
 #include <vector>
 
 namespace parley::backup_repository {
-
-// Converts the ASCII letters of `text` to lower case, and leaves all other bytes unchanged.
-[[nodiscard]] inline std::string lower_case(std::string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; });
-  return lower;
-}
 
 // Splits `text` at each of the characters in `separators`, and omits empty parts.
 [[nodiscard]] inline std::vector<std::string_view> split_at(std::string_view separators,

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text/ascii_case.h"
+
 namespace parley::base {
 namespace {
 
@@ -12,10 +14,8 @@ constexpr std::size_t kMaxWebAddressBytes = 255;
 std::uint16_t default_port(WebScheme scheme) { return scheme == WebScheme::https ? 443 : 80; }
 WebScheme default_scheme(std::uint16_t port) { return port == 443 ? WebScheme::https : WebScheme::http; }
 
-char ascii_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
 bool is_alphanumeric(char c) {
-  return (ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z') || (c >= '0' && c <= '9');
+  return (to_lower_ascii(c) >= 'a' && to_lower_ascii(c) <= 'z') || (c >= '0' && c <= '9');
 }
 
 bool is_valid_host(std::string_view host) {
@@ -40,8 +40,7 @@ std::expected<WebAddress, std::string> parse_web_address(std::string_view text) 
   std::string_view authority = text;
   const auto scheme_end = text.find("://");
   if (scheme_end != std::string_view::npos) {
-    std::string scheme(text.substr(0, scheme_end));
-    std::ranges::transform(scheme, scheme.begin(), ascii_lower);
+    const std::string scheme = to_lower_ascii(text.substr(0, scheme_end));
     if (scheme != "http" && scheme != "https") {
       return web_address_error(text, "the scheme must be http:// or https://");
     }
@@ -98,8 +97,7 @@ std::string origin_of(WebScheme scheme, const Address& host_port) {
   if (host_port.port == default_port(scheme)) {
     host.resize(host.rfind(':'));
   }
-  std::ranges::transform(host, host.begin(), ascii_lower);
-  return (scheme == WebScheme::https ? "https://" : "http://") + host;
+  return (scheme == WebScheme::https ? "https://" : "http://") + to_lower_ascii(host);
 }
 
 std::string url_of(const WebAddress& address) {

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "base/text/ascii_case.h"
+
 namespace parley::base {
 namespace {
-
-char fold_case(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
 // Counts the substitutions, insertions, deletions and swaps of adjacent characters that turn `a` into `b`.
 std::size_t edit_distance(std::string_view a, std::string_view b) {
@@ -17,7 +17,8 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
         distances[i][j] = i + j;
         continue;
       }
-      const std::size_t substitution = distances[i - 1][j - 1] + (fold_case(a[i - 1]) == b[j - 1] ? 0 : 1);
+      const std::size_t substitution =
+          distances[i - 1][j - 1] + (to_lower_ascii(a[i - 1]) == b[j - 1] ? 0 : 1);
       distances[i][j] = std::min({substitution, distances[i - 1][j] + 1, distances[i][j - 1] + 1});
       if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) {
         distances[i][j] = std::min(distances[i][j], distances[i - 2][j - 2] + 1);

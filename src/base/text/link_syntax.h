@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text/ascii_case.h"
+
 namespace parley::base {
 
 // Decodes the UTF-8 character that starts at `text[at]`. Returns 0 at the end of the text and in the middle
@@ -26,12 +28,6 @@ namespace parley::base {
     return ((byte(0) & 0x0fU) << 12U) | ((byte(1) & 0x3fU) << 6U) | (byte(2) & 0x3fU);
   }
   return 0;
-}
-
-[[nodiscard]] constexpr bool starts_with_ignoring_case(std::string_view text, std::string_view lower_case) {
-  return std::ranges::equal(text.substr(0, lower_case.size()), lower_case, [](char typed, char wanted) {
-    return (typed >= 'A' && typed <= 'Z' ? typed - 'A' + 'a' : typed) == wanted;
-  });
 }
 
 [[nodiscard]] constexpr bool starts_with_web_scheme(std::string_view text) {

@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <string_view>
 
 #include "base/net/address.h"
 #include "base/net/web_address.h"
 #include "base/request_id.h"
+#include "base/text/ascii_case.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 #include "cli/args/input_validation.h"
@@ -29,10 +29,7 @@ ValueParser list_into(std::vector<std::string>& into, const Parse& parse) {
 }
 
 std::string trimmed_in_lower_case(std::string_view value) {
-  std::string text(base::trimmed(value));
-  std::ranges::transform(text, text.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
+  return base::to_lower_ascii(base::trimmed(value));
 }
 
 }  // namespace

@@ -1,11 +1,12 @@
 #include "cli/chat/chat_worker.h"
 
 #include <algorithm>
-#include <cctype>
 #include <chrono>
 #include <memory>
 #include <optional>
 #include <utility>
+
+#include "base/text/ascii_case.h"
 
 namespace parley::cli {
 namespace {
@@ -17,9 +18,7 @@ constexpr std::chrono::seconds kSendTimeout{60};
 }  // namespace
 
 bool is_slash_command_named(std::string_view word, std::string_view name) {
-  return word.starts_with('/') &&
-         std::ranges::equal(word.substr(1), name,
-                            [](unsigned char typed, char letter) { return std::tolower(typed) == letter; });
+  return word.starts_with('/') && base::equals_ignoring_case(word.substr(1), name);
 }
 
 ChatWorker::ChatWorker(client::Client& client, ChatParties parties, Mailbox& mailbox, ChatCallbacks callbacks)

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <chrono>
 
 #include "base/limits.h"
+#include "base/text/ascii_case.h"
 
 namespace parley::cli {
 namespace {
@@ -86,9 +86,8 @@ std::vector<std::string> intended_mentions(std::string_view body) {
     const bool begins_word =
         at == 0 || (!is_mention_char(body[at - 1]) && !std::string_view("/\\=").contains(body[at - 1]));
     const std::string_view rest = body.substr(++at);
-    std::string name(rest.begin(), std::ranges::find_if_not(rest, is_mention_char));
-    std::ranges::transform(name, name.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    const std::string name =
+        base::to_lower_ascii(std::string_view(rest.begin(), std::ranges::find_if_not(rest, is_mention_char)));
     if (begins_word && !without_final_punctuation(name).empty() && name.size() <= base::kMaxNameBytes &&
         std::ranges::count(names, name) == 0) {
       names.push_back(name);

@@ -1,7 +1,6 @@
 #include "cli/cluster/ca_rotation_flow.h"
 
 #include <fmt/format.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +10,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/text/ascii_case.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 #include "cli/context/admin_socket.h"
@@ -229,8 +229,8 @@ bool operator_wants_rotation(std::uint32_t id) {
   if (std::fputs(question.c_str(), stderr) < 0 || !std::getline(std::cin, line)) {
     return false;
   }
-  const std::string answer(base::trimmed(line));
-  return ::strcasecmp(answer.c_str(), "y") == 0 || ::strcasecmp(answer.c_str(), "yes") == 0;
+  const std::string answer = base::to_lower_ascii(base::trimmed(line));
+  return answer == "y" || answer == "yes";
 }
 
 ExitCode rotate_after_removal(CliContext& context, const std::string& data) {

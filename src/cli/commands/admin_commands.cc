@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <memory>
 
+#include "base/text/ascii_case.h"
 #include "base/text/format_size.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
@@ -46,9 +46,8 @@ using AdminArgsPtr = std::shared_ptr<AdminArgs>;
 
 // Converts the name of a protobuf enumerator to lowercase words: "ACTION_LOGGED_IN" becomes "logged in".
 std::string enumerator_to_words(const std::string& enumerator) {
-  std::string words = enumerator.substr(enumerator.find('_') + 1);
-  std::ranges::transform(words, words.begin(),
-                         [](unsigned char c) { return c == '_' ? ' ' : static_cast<char>(std::tolower(c)); });
+  std::string words = base::to_lower_ascii(enumerator.substr(enumerator.find('_') + 1));
+  std::ranges::replace(words, '_', ' ');
   return words;
 }
 
@@ -236,22 +235,23 @@ void configure_sessions_command(Command& command, const AdminArgsPtr& args) {
   set_handler(command, with_rpc_helper(args, list_or_end_sessions));
 }
 
+auto registration_mode_into(v1::Registration& mode) {
+  return [&mode](const std::string& value) -> ParseStatus {
+    const std::string enumerator = "REGISTRATION_" + base::to_upper_ascii(base::trimmed(value));
+    if (!v1::Registration_Parse(enumerator, &mode) || mode == v1::REGISTRATION_UNSPECIFIED) {
+      return std::unexpected("expected open, invitation or closed");
+    }
+    return {};
+  };
+}
+
 void add_registration_and_link_commands(Command& admin, const AdminArgsPtr& args) {
   Command& registration_command = add_command(admin, "registration", "Show or set who can create an account",
                                               "parley admin registration invitation");
-  registration_command.arguments = {
-      {.name = "WAY",
-       .arity = Arity::optional,
-       .help = "How accounts are created: open, invitation or closed",
-       .parse = [args](std::string value) -> ParseStatus {
-         std::ranges::transform(value, value.begin(),
-                                [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-         const bool is_known = v1::Registration_Parse("REGISTRATION_" + std::string(base::trimmed(value)),
-                                                      &args->registration_mode);
-         return is_known && args->registration_mode != 0
-                    ? ParseStatus()
-                    : std::unexpected("expected open, invitation or closed");
-       }}};
+  registration_command.arguments = {{.name = "WAY",
+                                     .arity = Arity::optional,
+                                     .help = "How accounts are created: open, invitation or closed",
+                                     .parse = registration_mode_into(args->registration_mode)}};
   add_request_id_option(registration_command, args->request_id);
   set_handler(registration_command, with_rpc_helper(args, show_or_set_registration));
 

@@ -2,10 +2,10 @@
 // command.
 #include <fmt/format.h>
 
-#include <cstring>
 #include <ctime>
 #include <memory>
 
+#include "base/text/ascii_case.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
@@ -112,7 +112,7 @@ ExitCode print_message_link(RpcHelper& rpc, const EditAndSearchArgs& args) {
 std::string restore_quotes(const std::string& word) {
   const bool is_room_filter = word.starts_with("in:");
   const std::string text = word.substr(is_room_filter ? 3 : 0);
-  const auto has = [&text](const char* part) { return ::strcasestr(text.c_str(), part) != nullptr; };
+  const auto has = [lower = base::to_lower_ascii(text)](const char* part) { return lower.contains(part); };
   if (!has(" ") ||
       std::ranges::any_of(std::array{"\"", "*", "“", "from:", "in:", "before:", "after:"}, has)) {
     return word;

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <string_view>
 
+#include "base/text/ascii_case.h"
 #include "base/text/terminal_escaping.h"
 
 namespace parley::cli {
@@ -25,8 +25,7 @@ void report_bot_step(const RpcHelper& rpc, const std::string& text) {
 }  // namespace
 
 std::string full_bot_name(std::string typed) {
-  std::ranges::transform(typed, typed.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  typed = base::to_lower_ascii(typed);
   if (!typed.ends_with(kBotNameSuffix)) {
     typed += kBotNameSuffix;
   }

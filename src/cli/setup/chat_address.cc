@@ -6,11 +6,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <charconv>
 #include <memory>
 
 #include "base/net/listen_address.h"
+#include "base/text/ascii_case.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 
@@ -25,8 +25,7 @@ bool is_ascii_digit(char c) { return c >= '0' && c <= '9'; }
 // query, the fragment and final slashes. Fails if the address has a path.
 ParsedText host_and_port_of(std::string text) {
   if (const std::size_t end = text.find("://"); end != std::string::npos) {
-    std::string scheme = text.substr(0, end);
-    std::ranges::transform(scheme, scheme.begin(), [](unsigned char c) { return std::tolower(c); });
+    const std::string scheme = base::to_lower_ascii(text.substr(0, end));
     if (scheme != "https" && scheme != "http") {
       return std::unexpected(fmt::format("it begins with {}://, but a chat is served over https://", scheme));
     }

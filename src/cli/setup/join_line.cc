@@ -6,6 +6,7 @@
 
 #include "base/crc32c.h"
 #include "base/hex.h"
+#include "base/text/ascii_case.h"
 
 namespace parley::cli::setup {
 namespace {
@@ -90,7 +91,7 @@ std::expected<JoinLine, std::string> parse_join_line(std::string_view pasted) {
   std::string text;
   for (const char c : pasted) {
     if (const auto byte = static_cast<unsigned char>(c); byte < 0x80 && std::isalnum(byte) != 0) {
-      text.push_back(static_cast<char>(std::tolower(byte)));
+      text.push_back(base::to_lower_ascii(c));
     }
   }
   const std::size_t start = text.find(kArgumentPrefix);

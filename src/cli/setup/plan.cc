@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "base/net/listen_address.h"
+#include "base/text/ascii_case.h"
 #include "base/text/trim_and_split.h"
 #include "cli/setup/chat_address.h"
 #include "cli/setup/data_step.h"
@@ -411,8 +411,7 @@ bool is_turned_on(const SettingValues& settings, const std::string& key) {
 }
 
 bool uses_acme_staging(const SettingValues& settings) {
-  std::string acme(base::trimmed(value_of(settings, "acme")));
-  std::ranges::transform(acme, acme.begin(), [](unsigned char c) { return std::tolower(c); });
+  const std::string acme = base::to_lower_ascii(base::trimmed(value_of(settings, "acme")));
   return acme == "letsencrypt-staging" || acme == "https://acme-staging-v02.api.letsencrypt.org/directory";
 }
 

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/text/ascii_case.h"
+
 namespace parley::gateway {
 namespace {
 
@@ -142,7 +144,7 @@ bool Http1Parser::take_expect_continue() {
     return false;
   }
   is_expect_checked_ = true;
-  return to_lower_ascii(parser_->http.get()[http::field::expect]) == "100-continue";
+  return base::to_lower_ascii(parser_->http.get()[http::field::expect]) == "100-continue";
 }
 
 bool Http1Parser::announces_body() const {
@@ -180,7 +182,7 @@ std::expected<Request, Http1Parser::Rejection> Http1Parser::take_request() {
     return std::unexpected(Rejection{400, "The request target is not a path.", {}});
   }
   for (const auto& field : message) {
-    auto name = to_lower_ascii(field.name_string());
+    auto name = base::to_lower_ascii(field.name_string());
     if (name == "host" && !host.empty()) {
       continue;  // The host in an absolute target overrides the Host header.
     }

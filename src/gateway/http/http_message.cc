@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <google/protobuf/stubs/common.h>
 
-#include <algorithm>
 #include <array>
 #include <ctime>
 
@@ -133,13 +132,6 @@ std::string to_http_chunk(std::string_view bytes) {
 std::string_view http_chunk_content(std::string_view chunk) {
   const auto begin = chunk.find("\r\n") + 2;
   return chunk.substr(begin, chunk.size() - begin - 2);
-}
-
-std::string to_lower_ascii(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-  return out;
 }
 
 std::string json_string(std::string_view text) {

@@ -91,8 +91,6 @@ inline constexpr std::string_view kLastChunk = "0\r\n\r\n";
 // Returns the bytes that to_http_chunk() wrapped.
 [[nodiscard]] std::string_view http_chunk_content(std::string_view chunk);
 
-[[nodiscard]] std::string to_lower_ascii(std::string_view text);  // Changes only ASCII letters.
-
 // Returns `text` as a quoted JSON string. If `text` is not valid UTF-8, each non-ASCII byte becomes '?'.
 [[nodiscard]] std::string json_string(std::string_view text);
 

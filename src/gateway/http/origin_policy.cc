@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/net/listen_address.h"
+#include "base/text/ascii_case.h"
 
 namespace parley::gateway {
 namespace {
@@ -24,9 +25,9 @@ bool is_ip_address(const std::string& host) {
 std::string host_without_port(std::string_view host) {
   if (host.starts_with('[')) {
     const auto end = host.find(']');
-    return end == std::string_view::npos ? std::string() : to_lower_ascii(host.substr(1, end - 1));
+    return end == std::string_view::npos ? std::string() : base::to_lower_ascii(host.substr(1, end - 1));
   }
-  return to_lower_ascii(host.substr(0, host.find(':')));
+  return base::to_lower_ascii(host.substr(0, host.find(':')));
 }
 
 // Returns true if `host` contains only characters that are safe to copy into a header.
@@ -41,7 +42,7 @@ bool is_header_safe(const std::string& host) {
 // or from the browser's own machine. DNS rebinding cannot affect such pages, and browsers send Sec-Fetch-Site
 // only for them.
 bool is_verified_same_origin(const Request& request) {
-  const std::string origin = to_lower_ascii(request.header("origin"));
+  const std::string origin = base::to_lower_ascii(request.header("origin"));
   const auto address = base::parse_web_address(origin);
   return request.header("sec-fetch-site") == "same-origin" && address &&
          (origin.starts_with("https://") || address->host_port.is_loopback());
@@ -107,7 +108,7 @@ void OriginPolicy::add(const base::WebAddress& address, bool add_loopback_aliase
       add({address.scheme, {alias, at.port}}, false);
     }
   }
-  hosts_.insert(to_lower_ascii(at.host));
+  hosts_.insert(base::to_lower_ascii(at.host));
   for (const auto scheme : {base::WebScheme::http, base::WebScheme::https}) {
     const auto [added, is_new] = origins_.insert(base::origin_of(scheme, at));
     if (!is_new || scheme != address.scheme) {
@@ -148,12 +149,12 @@ bool OriginPolicy::is_allowed_host(std::string_view host) const {
 }
 
 bool OriginPolicy::is_member_origin(std::string_view origin) const {
-  return origins_.contains(to_lower_ascii(origin));
+  return origins_.contains(base::to_lower_ascii(origin));
 }
 
 bool OriginPolicy::is_allowed_origin(std::string_view origin, std::string_view host) const {
-  const std::string wanted = to_lower_ascii(origin);
-  const std::string own = to_lower_ascii(host);
+  const std::string wanted = base::to_lower_ascii(origin);
+  const std::string own = base::to_lower_ascii(host);
   return wanted == "http://" + own || wanted == "https://" + own || is_member_origin(origin);
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/ascii_case.h"
 #include "gateway/http/request_errors.h"
 #include "gateway/rpc/connect_protocol.h"
 #include "gateway/rpc/grpc_protocol.h"
@@ -27,15 +28,10 @@ std::string_view media_type(std::string_view content_type) {
   std::string parameter;
   for (const char c : content_type.substr(semicolon + 1)) {
     if (c != ' ' && c != '"') {
-      parameter += static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+      parameter += base::to_lower_ascii(c);
     }
   }
   return parameter == "charset=utf-8" || parameter.empty() ? type : std::string_view();
-}
-
-bool is_same_type(std::string_view type, std::string_view wanted) {
-  return std::ranges::equal(
-      type, wanted, {}, [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
 }
 
 }  // namespace
@@ -55,8 +51,9 @@ const std::array<Dialect::ContentType, 10> Dialect::kContentTypes = {{
 
 std::optional<Dialect> Dialect::detect(const Request& request, service::MethodKind kind) {
   const auto type = media_type(request.header("content-type"));
-  const auto* const found = std::ranges::find_if(
-      kContentTypes, [type](const ContentType& known) { return is_same_type(type, known.name); });
+  const auto* const found = std::ranges::find_if(kContentTypes, [type](const ContentType& known) {
+    return base::equals_ignoring_case(type, known.name);
+  });
   const bool is_unary = kind == service::MethodKind::unary;
   if (found == kContentTypes.end() ||
       found->protocol == (is_unary ? Protocol::connect_stream : Protocol::connect_unary) ||
@@ -74,11 +71,11 @@ std::string Dialect::accepted_types(service::MethodKind kind) {
 std::string Dialect::compression(const Request& request) const {
   switch (protocol_) {
     case Protocol::connect_unary:
-      return to_lower_ascii(request.header("content-encoding"));
+      return base::to_lower_ascii(request.header("content-encoding"));
     case Protocol::connect_stream:
-      return to_lower_ascii(request.header("connect-content-encoding"));
+      return base::to_lower_ascii(request.header("connect-content-encoding"));
     default:
-      return to_lower_ascii(request.header("grpc-encoding"));
+      return base::to_lower_ascii(request.header("grpc-encoding"));
   }
 }
 

@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/ascii_case.h"
 #include "base/text/percent_encoding.h"
 #include "base/text/trim_and_split.h"
 #include "base/text/utf8.h"
@@ -151,14 +152,15 @@ DownloadRequest parse_download_request(const Request& request) {
   constexpr std::string_view kTicket = "&ticket=";
   const std::string_view path = std::string_view(request.path).substr(kFilesPrefix.size());
   const std::string query = "&" + request.query + "&";
-  DownloadRequest download{.id = chat::FileId(parse_uint64(path.substr(0, path.find('/'))).value_or(0)),
-                           .force_download = query.contains("&download&") || query.contains("&download="),
-                           .room_preview = query.contains("&room_preview&"),
-                           // RFC 9110 defines ranges for GET only.
-                           .range = request.verb == Verb::head ? "" : to_lower_ascii(request.header("range")),
-                           .if_match = header_list(request, "if-match"),
-                           .if_none_match = header_list(request, "if-none-match"),
-                           .if_range = header_list(request, "if-range")};
+  DownloadRequest download{
+      .id = chat::FileId(parse_uint64(path.substr(0, path.find('/'))).value_or(0)),
+      .force_download = query.contains("&download&") || query.contains("&download="),
+      .room_preview = query.contains("&room_preview&"),
+      // RFC 9110 defines ranges for GET only.
+      .range = request.verb == Verb::head ? "" : base::to_lower_ascii(request.header("range")),
+      .if_match = header_list(request, "if-match"),
+      .if_none_match = header_list(request, "if-none-match"),
+      .if_range = header_list(request, "if-range")};
   if (const std::size_t at = query.find(kTicket); at != std::string::npos) {
     download.ticket = query.substr(0, query.find('&', at + 1)).substr(at + kTicket.size());
   }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii_case.h"
 #include "lab/presentation/lanes.h"
 #include "lab/presentation/text_layout.h"
 
@@ -61,8 +62,8 @@ std::string count_phrase(std::size_t count, std::string_view noun) {
 }
 
 std::string capitalized_phrase(std::string phrase) {
-  if (!phrase.empty() && phrase.front() >= 'a' && phrase.front() <= 'z') {
-    phrase.front() = static_cast<char>(phrase.front() - 'a' + 'A');
+  if (!phrase.empty()) {
+    phrase.front() = base::to_upper_ascii(phrase.front());
   }
   return phrase;
 }

@@ -7,6 +7,7 @@
 
 #include "backup_repository/store/s3_address.h"
 #include "backup_repository/store/text.h"
+#include "base/text/ascii_case.h"
 #include "base/text/trim_and_split.h"
 
 namespace parley::operations {
@@ -35,7 +36,7 @@ std::string_view take_run_of(std::string_view characters, std::string_view& text
 
 // Parses text such as "6h", "1h30m", "2 days" or "daily".
 std::optional<std::chrono::seconds> parse_backup_interval(std::string_view setting) {
-  const std::string lower = backup_repository::lower_case(base::trimmed(setting));
+  const std::string lower = base::to_lower_ascii(base::trimmed(setting));
   std::chrono::seconds total{0};
   for (std::string_view rest = lower; !rest.empty();) {
     const std::string_view digits = take_run_of("0123456789", rest);
@@ -82,7 +83,7 @@ std::expected<std::optional<BackupSettings>, SettingError> parse_backup_settings
       }
     }
   }
-  if (location.empty() || backup_repository::lower_case(location) == "off") {
+  if (location.empty() || base::to_lower_ascii(location) == "off") {
     return std::nullopt;
   }
   if (!location.starts_with('/') && !location.contains("://") &&

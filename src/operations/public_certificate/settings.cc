@@ -3,20 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "base/net/web_address.h"
+#include "base/text/ascii_case.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 
 namespace parley::operations {
 namespace {
-
-std::string in_lower_case(std::string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(), [](unsigned char c) { return std::tolower(c); });
-  return lower;
-}
 
 bool is_visible_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
@@ -30,7 +24,7 @@ std::unexpected<std::string> bad_acme_setting(std::string_view text, std::string
 
 std::expected<std::string, std::string> acme_directory_url(std::string_view setting) {
   const std::string_view text = base::trimmed(setting);
-  const std::string lower = in_lower_case(text);
+  const std::string lower = base::to_lower_ascii(text);
   if (lower == "letsencrypt") {
     return "https://acme-v02.api.letsencrypt.org/directory";
   }
@@ -56,7 +50,7 @@ std::expected<std::string, std::string> acme_directory_url(std::string_view sett
 
 std::expected<std::string, std::string> certificate_domain(std::string_view host) {
   constexpr std::size_t kMaxDomainBytes = 253;
-  std::string domain = in_lower_case(host);
+  std::string domain = base::to_lower_ascii(host);
   if (domain.ends_with('.')) {
     domain.pop_back();
   }
@@ -85,7 +79,7 @@ std::expected<std::string, std::string> acme_email(std::string_view setting) {
   if (email.empty()) {
     return "";
   }
-  if (in_lower_case(email).starts_with(kScheme)) {
+  if (base::starts_with_ignoring_case(email, kScheme)) {
     email.remove_prefix(kScheme.size());
   }
   if (email.size() > kMaxEmailBytes || !is_visible_ascii(email) || std::ranges::count(email, '@') != 1 ||

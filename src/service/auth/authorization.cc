@@ -1,10 +1,9 @@
 #include "service/auth/authorization.h"
 
-#include <algorithm>
-#include <cctype>
 #include <chrono>
 #include <utility>
 
+#include "base/text/ascii_case.h"
 #include "chat/model/errors.h"
 #include "chat/model/request_validation.h"
 #include "chat/model/session_token.h"
@@ -22,10 +21,7 @@ base::Error unauthenticated(std::string reason, std::string message) {
 std::optional<std::string_view> parse_bearer_token(std::string_view authorization) {
   constexpr std::string_view kScheme = "bearer ";
   const bool has_scheme =
-      authorization.size() > kScheme.size() &&
-      std::ranges::equal(kScheme, authorization.substr(0, kScheme.size()), {}, {}, [](char c) {
-        return static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-      });
+      authorization.size() > kScheme.size() && base::starts_with_ignoring_case(authorization, kScheme);
   return has_scheme ? std::optional(authorization.substr(kScheme.size())) : std::nullopt;
 }
 

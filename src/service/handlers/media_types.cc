@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/text/ascii_case.h"
 #include "base/text/trim_and_split.h"
 
 namespace parley::service {
@@ -26,24 +27,17 @@ constexpr auto kTypesByExtension = std::to_array<std::pair<std::string_view, std
      {".wav", "audio/wav"},         {".weba", "audio/webm"},    {".webm", "video/webm"},
      {".webp", "image/webp"},       {".zip", "application/zip"}});
 
-std::string to_lower_case(std::string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-  return lower;
-}
-
 }  // namespace
 
 std::string media_type_of(std::string_view declared_type, std::string_view name) {
-  std::string type = to_lower_case(base::trimmed(declared_type.substr(0, declared_type.find(';'))));
+  std::string type = base::to_lower_ascii(base::trimmed(declared_type.substr(0, declared_type.find(';'))));
   if (type.size() <= base::kMaxFileNameBytes && std::ranges::count(type, '/') == 1 &&
       type.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789/.+-_") == std::string::npos) {
     return type;
   }
   const auto* const found = std::ranges::find_if(
       kTypesByExtension,
-      [lower = to_lower_case(name)](const auto& mapping) { return lower.ends_with(mapping.first); });
+      [lower = base::to_lower_ascii(name)](const auto& mapping) { return lower.ends_with(mapping.first); });
   return std::string(found == kTypesByExtension.end() ? "application/octet-stream" : found->second);
 }
 

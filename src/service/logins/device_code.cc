@@ -1,8 +1,8 @@
 #include "service/logins/device_code.h"
 
 #include <algorithm>
-#include <cctype>
 
+#include "base/text/ascii_case.h"
 #include "identity/typed_code.h"
 #include "service/logins/sealing.h"
 
@@ -26,7 +26,7 @@ char to_device_alphabet(char lower_case) {
   if (lower_case == 'i' || lower_case == 'l') {
     return '1';
   }
-  return lower_case == 'o' ? '0' : static_cast<char>(std::toupper(static_cast<unsigned char>(lower_case)));
+  return lower_case == 'o' ? '0' : base::to_upper_ascii(lower_case);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "base/text/ascii_case.h"
 #include "base/text/link_syntax.h"
 #include "base/text/utf8.h"
 
