@@ -14,7 +14,7 @@
 
 namespace parley::chat {
 
-// The settings of the OpenID Connect provider. `parley.v1.SsoProvider` describes the rules.
+// The settings of the OpenID Connect provider. `parley.v1.SsoProvider` explains each of them.
 struct SsoProvider {
   std::string issuer;                // The provider's issuer URL.
   std::string client_id;             // The chat's id at the provider.
