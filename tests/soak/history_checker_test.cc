@@ -31,7 +31,7 @@ class HistoryCheckerTest : public ::testing::Test {
   }
 
   [[nodiscard]] CheckResult check() const {
-    return check_history(history, {{1, inboxes}, {2, other_inboxes}});
+    return check_history(history_, {{1, inboxes_}, {2, other_inboxes_}});
   }
   // Expects the checker to find `anomaly` and no other kind.
   void expect_only(Anomaly anomaly) const {
@@ -43,7 +43,7 @@ class HistoryCheckerTest : public ::testing::Test {
     }
   }
 
-  std::vector<Operation> history = {
+  std::vector<Operation> history_ = {
       make_operation(0, 0, 10, 5, Sent{.recipient = 1, .number = 1}),
       make_operation(0, 11, 20, 7, Sent{.recipient = 1, .number = 2}),
       make_operation(1, 12, 30, 6, Sent{.recipient = 0, .number = 3}),
@@ -57,8 +57,8 @@ class HistoryCheckerTest : public ::testing::Test {
                      ReadConversation{.peer = 0, .limit = 9, .seen = {{6, 3, false}, {5, 1, true}}}),
       make_operation(1, 54, 56, 10, CountedUnread{.total = 0}),
   };
-  Inboxes inboxes = {{0, {{6, 3, false}}}, {1, {{5, 1, true}}}};
-  Inboxes other_inboxes = inboxes;
+  Inboxes inboxes_ = {{0, {{6, 3, false}}}, {1, {{5, 1, true}}}};
+  Inboxes other_inboxes_ = inboxes_;
 };
 
 TEST_F(HistoryCheckerTest, AcceptsCorrectHistory) {
@@ -66,56 +66,56 @@ TEST_F(HistoryCheckerTest, AcceptsCorrectHistory) {
 }
 
 TEST_F(HistoryCheckerTest, DetectsWriteLostByOneNode) {
-  other_inboxes[0].clear();
+  other_inboxes_[0].clear();
   expect_only(Anomaly::lost);
-  other_inboxes.clear();
+  other_inboxes_.clear();
   expect_only(Anomaly::lost);
 }
 
 TEST_F(HistoryCheckerTest, DetectsWriteAppliedTwice) {
-  history.back().details = CountedUnread{.total = 0};
-  other_inboxes[0] = {{6, 3, false}, {6, 3, false}};
+  history_.back().details = CountedUnread{.total = 0};
+  other_inboxes_[0] = {{6, 3, false}, {6, 3, false}};
   expect_only(Anomaly::duplicated);
-  other_inboxes = inboxes;
-  history.push_back(make_operation(0, 60, 70, 11, Sent{.recipient = 1, .number = 4}));
-  history.push_back(make_operation(1, 60, 70, 11, Sent{.recipient = 0, .number = 5}));
+  other_inboxes_ = inboxes_;
+  history_.push_back(make_operation(0, 60, 70, 11, Sent{.recipient = 1, .number = 4}));
+  history_.push_back(make_operation(1, 60, 70, 11, Sent{.recipient = 0, .number = 5}));
   EXPECT_GT(check()[Anomaly::duplicated], 0U);
 }
 
 TEST_F(HistoryCheckerTest, DetectsWritesOrderedAgainstRealTime) {
   // Swap the positions, although message 1 was acknowledged before message 2 was sent.
-  history[0].position = 7;
-  history[1].position = 5;
+  history_[0].position = 7;
+  history_[1].position = 5;
   EXPECT_GT(check()[Anomaly::reordered], 0U);
 }
 
 TEST_F(HistoryCheckerTest, DetectsInboxInWrongOrder) {
-  history.push_back(make_operation(1, 60, 70, 11, Sent{.recipient = 0, .number = 4}));
-  inboxes[0] = {{6, 3, false}, {11, 4, false}};
-  other_inboxes[0] = {{11, 4, false}, {6, 3, false}};
+  history_.push_back(make_operation(1, 60, 70, 11, Sent{.recipient = 0, .number = 4}));
+  inboxes_[0] = {{6, 3, false}, {11, 4, false}};
+  other_inboxes_[0] = {{11, 4, false}, {6, 3, false}};
   expect_only(Anomaly::reordered);
 }
 
 // A read returns outdated messages. If the read reports its true, old position, that position contradicts
 // real time. If it falsely reports the current position, its messages differ from the model's.
 TEST_F(HistoryCheckerTest, DetectsStaleRead) {
-  history.push_back(
+  history_.push_back(
       make_operation(1, 60, 70, 5, ReadConversation{.peer = 0, .limit = 9, .seen = {{5, 1, false}}}));
   expect_only(Anomaly::reordered);
-  history.back().position = 10;
+  history_.back().position = 10;
   expect_only(Anomaly::misread);
 }
 
 TEST_F(HistoryCheckerTest, DetectsWrongUnreadCountAndWrongMarkReadResult) {
-  history[3].details = CountedUnread{.total = 1};
+  history_[3].details = CountedUnread{.total = 1};
   expect_only(Anomaly::misread);
-  history[3].details = CountedUnread{.total = 2};
-  history[4].details = MarkedRead{.requested_ids = {5, 6}, .applied_ids = {}};
+  history_[3].details = CountedUnread{.total = 2};
+  history_[4].details = MarkedRead{.requested_ids = {5, 6}, .applied_ids = {}};
   expect_only(Anomaly::misread);
 }
 
 TEST_F(HistoryCheckerTest, DetectsDivergedNode) {
-  other_inboxes[1] = {{5, 1, false}};
+  other_inboxes_[1] = {{5, 1, false}};
   expect_only(Anomaly::diverged);
 }
 
