@@ -80,7 +80,7 @@ TEST_F(CliCluster, SendsEachAdminOperationAndPrintsItsResult) {
   EXPECT_EQ(replaced.out,
             "node 3 can now be replaced: start the new node with --id 3, --join and an empty --data folder\n"
             "keep the old node stopped, because it can rejoin until the new node has joined\n"
-            "to set up the new machine with one command instead, run `parley cluster invite --id 3` here\n");
+            "for a command that sets up and starts the new node, run `parley cluster invite --id 3` here\n");
   set_outcome(node::LeaderChanged{base::NodeId(2), 5});
   EXPECT_EQ(run({"transfer"}).out, "node 2 is now the leader\n");
   EXPECT_EQ(run({"transfer", "2"}).exit_code, 0);

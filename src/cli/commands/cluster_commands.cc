@@ -103,7 +103,7 @@ ExitCode replace_node(CliContext& context, const ClusterArgs& args) {
             "node {0} can now be replaced: start the new node with --id {0}, --join and an empty --data "
             "folder\n"
             "keep the old node stopped, because it can rejoin until the new node has joined\n"
-            "to set up the new machine with one command instead, run `parley cluster invite --id {0}` here",
+            "for a command that sets up and starts the new node, run `parley cluster invite --id {0}` here",
             args.id);
       });
 }

@@ -2,6 +2,8 @@
 // command.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <ctime>
 #include <memory>
 

@@ -120,8 +120,8 @@ void add_node_metrics(MetricSamples& out, const node::NodeStatus& status) {
 void add_peer_and_leader_metrics(MetricSamples& out, const node::NodeStatus& status) {
   for (const auto& peer : status.nodes) {
     out.gauge("parley_peer_healthy",
-              "1 if this node is in contact with the node in the label. For this node's own id, 1 if it has "
-              "no problem.",
+              "1 if this node is in contact with the node in the label. For this node's own id, 1 unless "
+              "its status reports a problem.",
               peer.healthy ? 1 : 0, "node", std::to_string(peer.id.value()));
   }
   for (const auto& peer : status.nodes) {
