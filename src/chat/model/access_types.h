@@ -25,7 +25,7 @@ struct Origin {
   // The client's IPv4 address or IPv6 /64 prefix. Failed logins from the same network are counted together.
   std::string network;
   std::string device;
-  // The newest state format that all nodes are known to support. Only some kinds of command set it.
+  // The newest state format that all nodes are known to support. Optional; see command.proto.
   // Applying a command with this Origin raises the state to this format, even if the command does not need
   // it. Waiting until a feature needs the format would be risky: a node might be unreachable by then, and
   // could not confirm its support.

@@ -385,8 +385,8 @@ RunResult RandomFaultRun::run() {
 
 }  // namespace
 
-// Only every third seed uploads files. The others do not, because in a run with uploads the simulated
-// operator wipes a disk only while all nodes are ready, so such a run tests fewer wipes.
+// Only every third seed uploads files. A run with uploads may wipe a node's disk only while all nodes are
+// ready, so the runs without uploads are needed to test the loss of a disk at other moments.
 bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
 
 // Adding a client changes everything that happens in a seed's run, so the seed may stop finding a bug that it
