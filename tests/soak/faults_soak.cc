@@ -188,8 +188,7 @@ class DamagedFiles : public FaultsSoakFixture, public ::testing::WithParamInterf
     for (const auto& file :
          GetParam().target == DamageTarget::log ? log_files(folder) : state_files(folder)) {
       if (GetParam().damage == Damage::truncation) {
-        truncate_randomly(file, random_);
-        is_damaged = true;
+        is_damaged = truncate_randomly(file, random_) || is_damaged;
       } else {
         for (int flip = 0; flip < kFlips; ++flip) {
           is_damaged = flip_bit(file, random_) || is_damaged;

@@ -82,10 +82,11 @@ bool flip_bit(const std::filesystem::path& file, std::mt19937_64& random) {
   return out.good();
 }
 
-void truncate_randomly(const std::filesystem::path& file, std::mt19937_64& random) {
+bool truncate_randomly(const std::filesystem::path& file, std::mt19937_64& random) {
   const auto location = pick_nonzero_byte(file, random);
   std::error_code error;
   std::filesystem::resize_file(file, location ? location->offset_bytes : 0, error);
+  return !error;
 }
 
 }  // namespace parley::testing

@@ -14,7 +14,8 @@ namespace parley::testing {
 // Flips one bit of a random nonzero byte. Zero bytes are skipped because they are probably unused. Returns
 // false if no such byte was found or the write failed.
 bool flip_bit(const std::filesystem::path& file, std::mt19937_64& random);
-// Truncates the file at a random nonzero byte, or to zero length if none is found.
-void truncate_randomly(const std::filesystem::path& file, std::mt19937_64& random);
+// Truncates the file at a random nonzero byte, or to zero length if none is found. Returns false if the
+// truncation failed.
+bool truncate_randomly(const std::filesystem::path& file, std::mt19937_64& random);
 
 }  // namespace parley::testing
