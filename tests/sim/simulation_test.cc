@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "seed_count.h"
+#include "sim/scenarios/seed_features.h"
 #include "sim/scenarios/seed_runner.h"
 
 namespace parley::sim {
@@ -70,7 +71,7 @@ TEST(Simulation, KeepsPromisesOfBotsHooksAndPush) {
                                          "integration_compared_after_snapshot", "subscribed_session_ended"};
   std::uint64_t runs = 0;
   for (std::uint64_t seed = 1; runs < (kinds.empty() ? kSeeds / 15 : kSeeds) && !HasFailure(); ++seed) {
-    if (checks_integrations(seed)) {
+    if (features_of(seed).checks_integrations) {
       const SeedRange one{.mixes_sizes = true, .first = seed, .last = seed};
       const RunTotals total = run_seed_range(one);
       expect_no_failure(total, one);
@@ -87,7 +88,8 @@ TEST(Simulation, RunsBothClusterSizesWithAndWithoutUploads) {
   std::set<std::uint32_t> sizes_with_uploads;
   std::set<std::uint32_t> sizes_without_uploads;
   for (std::uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {
-    (uploads_files(seed) ? sizes_with_uploads : sizes_without_uploads).insert(seeds.options_for(seed).nodes);
+    (features_of(seed).uploads_files ? sizes_with_uploads : sizes_without_uploads)
+        .insert(seeds.options_for(seed).nodes);
   }
   EXPECT_EQ(sizes_with_uploads, (std::set{3U, 5U}));
   EXPECT_EQ(sizes_without_uploads, (std::set{3U, 5U}));
@@ -98,7 +100,7 @@ TEST(Simulation, KeepsPromisesAndEmptiesTheLogsWhilePurgingOften) {
   for (const std::uint32_t nodes : {1U, 3U, 3U, 3U, 3U, 5U}) {
     do {
       ++seed;
-    } while (!purges_often(seed));
+    } while (!features_of(seed).purges_often);
     const RunResult result = run_seed({.seed = seed, .nodes = nodes});
     EXPECT_EQ(result.violation, std::nullopt) << "--nodes " << nodes << " --seed " << seed;
     EXPECT_TRUE(result.faults.contains("purge_round"));

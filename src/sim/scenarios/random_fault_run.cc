@@ -22,6 +22,7 @@
 #include "sim/cluster/simulated_operator.h"
 #include "sim/cluster/uploader.h"
 #include "sim/scenarios/planned_maintenance.h"
+#include "sim/scenarios/seed_features.h"
 
 namespace parley::sim {
 namespace {
@@ -82,6 +83,7 @@ class RandomFaultRun {
   void trace_states();
 
   const RunOptions options_;
+  const SeedFeatures features_ = features_of(options_.seed);
   SimulatedCluster cluster_;
   FileChecker files_{cluster_};
   SimulatedOperator operator_;
@@ -108,20 +110,9 @@ raft::FlowConfig draw_flow(Rng rng) {
   return flow;
 }
 
-// Only half of the seeds change the membership. The others keep it fixed, because the two kinds of run find
-// different bugs.
-bool changes_members(std::uint64_t seed) { return seed % 2 == 0; }
-
-// In the seeds with seed % 4 == 1, the clients also send commands that need a newer state format (see
-// SimulatedClients::enable_extra_commands). Half of those seeds also run the ActivityClient. Its commands
-// raise the state format at once, so the other half run without it to test the older formats.
-bool checks_activity(std::uint64_t seed) { return seed % 8 == 1; }
-
-// Half of the seeds keep new nodes as learners for longer. Several can then be promoted at once, which
-// requires a joint configuration.
-raft::MembershipPolicyLimits draw_policy_limits(std::uint64_t seed) {
-  raft::MembershipPolicyLimits limits = changes_members(seed) ? kQuickPolicy : kPatientPolicy;
-  if (changes_members(seed / 2)) {
+raft::MembershipPolicyLimits policy_limits_for(const SeedFeatures& features) {
+  raft::MembershipPolicyLimits limits = features.changes_members ? kQuickPolicy : kPatientPolicy;
+  if (features.promotes_learners_late) {
     limits.settled_ticks = kLongSettledTicks;
   }
   return limits;
@@ -130,7 +121,7 @@ raft::MembershipPolicyLimits draw_policy_limits(std::uint64_t seed) {
 // Returns the log retention for a run. Half of the seeds that purge often keep the default size limits, so
 // that only purge rounds compact their logs.
 node::LogRetention draw_retention(std::uint64_t seed) {
-  if (!purges_often(seed)) {
+  if (!features_of(seed).purges_often) {
     return kShortLog;
   }
   Rng rng = Rng(seed).fork();
@@ -147,11 +138,11 @@ RandomFaultRun::RandomFaultRun(const RunOptions& options, TraceListener listener
                 .flow = draw_flow(Rng(options.seed)),
                 .log_write = {},
                 .retention = draw_retention(options.seed),
-                .membership_policy = draw_policy_limits(options.seed)},
+                .membership_policy = policy_limits_for(features_)},
                std::move(listener)),
-      operator_(cluster_, cluster_.rng.fork(), uploads_files(options.seed) ? &files_ : nullptr),
+      operator_(cluster_, cluster_.rng.fork(), features_.uploads_files ? &files_ : nullptr),
       nemesis_(cluster_, operator_, cluster_.rng.fork(),
-               {.max_faults = options.max_faults, .changes_members = changes_members(options.seed)}) {}
+               {.max_faults = options.max_faults, .changes_members = features_.changes_members}) {}
 
 // Returns true if a voter's committed state is known to be behind another voter's, or behind a position that
 // a client has seen. This is a cheap check to run before are_states_equal(), which is slow because it opens
@@ -284,14 +275,14 @@ void RandomFaultRun::run_fault_phase() {
   // Faults begin only after the cluster works. Bootstrap waits for all listed nodes, and a disk that was
   // wiped before then would just be a new node.
   require_progress("the new cluster did not accept writes");
-  if (uploads_files(options_.seed)) {
+  if (features_.uploads_files) {
     cluster_.observe_status([this](const SimulatedNode& node) { files_.on_status(node); });
     uploader_.start();
   }
-  if (checks_activity(options_.seed)) {
+  if (features_.checks_activity) {
     activity_client_.start();
   }
-  if (checks_integrations(options_.seed)) {
+  if (features_.checks_integrations) {
     // The setup finishes before the faults begin, so that the run's snapshots contain its rows.
     integration_client_.start();
     if (!cluster_.run_until([this] { return integration_client_.is_set_up(); }, kProgressTimeout)) {
@@ -299,9 +290,7 @@ void RandomFaultRun::run_fault_phase() {
     }
   }
   nemesis_.start();
-  // In a quarter of the runs, the clients start to use additional kinds of commands during the fault phase.
-  // These need a newer state format, so this tests raising the format under faults.
-  if (options_.seed % 4 == 1) {
+  if (features_.sends_extra_commands) {
     cluster_.scheduler.after(options_.fault_phase / 4, [this] { cluster_.clients->enable_extra_commands(); });
   }
   for (Duration left = options_.fault_phase; left > Duration(0); left -= kVerifyInterval) {
@@ -314,7 +303,7 @@ void RandomFaultRun::run_fault_phase() {
 void RandomFaultRun::run_recovery_phases() {
   // First heal only a bare majority, which must be enough for progress. Runs that change the membership skip
   // this phase, because the healed nodes might stop being a majority.
-  if (!changes_members(options_.seed)) {
+  if (!features_.changes_members) {
     cluster_.clients->use_only(nemesis_.heal_only_majority());
     require_progress("the cluster made no progress although a majority was healthy");
   }
@@ -324,7 +313,7 @@ void RandomFaultRun::run_recovery_phases() {
   nemesis_.heal_all();
   cluster_.clients->use_only(operator_.members());
   require_progress("the cluster made no progress after all faults were healed");
-  if (uploads_files(options_.seed) && changes_members(options_.seed) && options_.nodes >= 3) {
+  if (features_.uploads_files && features_.changes_members && options_.nodes >= 3) {
     nemesis_.cancel_pending_crashes();
     // Stop the chat clients and leave only the uploader running, which halves the time that this phase takes.
     cluster_.clients->stop();
@@ -334,7 +323,7 @@ void RandomFaultRun::run_recovery_phases() {
   if (!cluster_.history.violation()) {
     check_messages(*operator_.voters().front());
     require_all_files();
-    if (purges_often(options_.seed)) {
+    if (features_.purges_often) {
       require_purged_logs();
     }
   }
@@ -384,18 +373,6 @@ RunResult RandomFaultRun::run() {
 }
 
 }  // namespace
-
-// Only every third seed uploads files. A run with uploads may wipe a node's disk only while all nodes are
-// ready, so the runs without uploads are needed to test the loss of a disk at other moments.
-bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
-
-// Adding a client changes everything that happens in a seed's run, so the seed may stop finding a bug that it
-// is known to find. This rule therefore leaves out the first 1,000 seeds, which find the planted bugs in
-// tests/sim/plants, and the seeds in tests/sim/seeds.txt that found their bugs without this client.
-bool checks_integrations(std::uint64_t seed) { return seed > 1'000 && seed % 5 == 3; }
-
-// Like checks_integrations(), this rule leaves out the seeds that are known to find a bug.
-bool purges_often(std::uint64_t seed) { return seed > 1'000 && seed % 7 == 0; }
 
 RunResult run_seed(const RunOptions& options, TraceListener listener) {
   return RandomFaultRun(options, std::move(listener)).run();

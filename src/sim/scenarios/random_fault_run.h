@@ -40,15 +40,6 @@ struct RunResult {
   Duration virtual_time{0};
 };
 
-// Returns true if the run of this seed includes a client that uploads files.
-[[nodiscard]] bool uploads_files(std::uint64_t seed);
-
-// Returns true if the run of this seed includes the IntegrationClient, which uses bots, hooks and push.
-[[nodiscard]] bool checks_integrations(std::uint64_t seed);
-
-// Returns true if the nodes of this seed begin a purge round about every second (docs/purging.md).
-[[nodiscard]] bool purges_often(std::uint64_t seed);
-
 // Runs one seed. `listener` receives the trace, and does not influence the run.
 [[nodiscard]] RunResult run_seed(const RunOptions& options, TraceListener listener = {});
 

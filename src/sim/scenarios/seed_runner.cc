@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/ensure.h"
+#include "sim/scenarios/seed_features.h"
 
 namespace parley::sim {
 namespace {
@@ -237,21 +238,13 @@ class SeedRunner {
   RunTotals total_;
 };
 
-// A third of the seeds have five nodes, and the others have three. Up to seed 1,000, the five-node seeds are
-// exactly the seeds that upload files. Those runs must not change, because tests/sim/plants relies on them to
-// find its planted bugs. Above that seed, both sizes run with and without uploads.
-std::uint32_t cluster_size_of(std::uint64_t seed) {
-  const std::uint64_t selector = seed <= 1'000 ? seed : seed / 3;
-  return selector % 3 == 0 ? 5 : 3;
-}
-
 }  // namespace
 
 RunOptions SeedRange::options_for(std::uint64_t seed) const {
   RunOptions one = options;
   one.seed = seed;
   if (mixes_sizes) {
-    one.nodes = cluster_size_of(seed);
+    one.nodes = features_of(seed).default_node_count;
   }
   return one;
 }

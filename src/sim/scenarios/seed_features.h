@@ -1,0 +1,61 @@
+// Decides from a seed's number which clients and which optional behaviour its run with random faults
+// includes.
+//
+// Turning a feature on or off changes everything that happens in a run, so a seed may stop finding a bug that
+// it is known to find. The rule for a new feature must therefore leave out the seeds up to kLastFrozenSeed
+// and the seeds in tests/sim/seeds.txt.
+#pragma once
+
+#include <cstdint>
+
+namespace parley::sim {
+
+// The runs up to this seed must not change, because they find the planted bugs in tests/sim/plants.
+inline constexpr std::uint64_t kLastFrozenSeed = 1'000;
+
+struct SeedFeatures {
+  // The size of the cluster, unless the caller chooses a size.
+  std::uint32_t default_node_count = 3;
+
+  // The nemesis adds and removes nodes. Runs with a fixed membership find different bugs.
+  bool changes_members = false;
+
+  // New nodes stay learners for longer. Several can then be promoted at once, which requires a joint
+  // configuration.
+  bool promotes_learners_late = false;
+
+  // A client uploads files. Such a run may wipe a node's disk only while all nodes are ready, so the runs
+  // without uploads are needed to test the loss of a disk at other moments.
+  bool uploads_files = false;
+
+  // While faults are being injected, the clients begin to send commands that need a newer state format (see
+  // SimulatedClients::enable_extra_commands). This tests raising the format under faults.
+  bool sends_extra_commands = false;
+
+  // The run includes the ActivityClient. Its commands raise the state format at once, so half of the runs
+  // with extra commands leave it out in order to test the older formats.
+  bool checks_activity = false;
+
+  // The run includes the IntegrationClient, which uses bots, hooks and push.
+  bool checks_integrations = false;
+
+  // The nodes begin a purge round about every second (docs/purging.md).
+  bool purges_often = false;
+};
+
+[[nodiscard]] constexpr SeedFeatures features_of(std::uint64_t seed) {
+  const bool is_frozen = seed <= kLastFrozenSeed;
+  // A third of the seeds have five nodes. Among the frozen seeds, these are exactly the seeds that upload
+  // files. Among the later seeds, both sizes run with and without uploads.
+  const bool has_five_nodes = (is_frozen ? seed : seed / 3) % 3 == 0;
+  return {.default_node_count = has_five_nodes ? 5U : 3U,
+          .changes_members = seed % 2 == 0,
+          .promotes_learners_late = seed % 4 < 2,
+          .uploads_files = seed % 3 == 0,
+          .sends_extra_commands = seed % 4 == 1,
+          .checks_activity = seed % 8 == 1,
+          .checks_integrations = !is_frozen && seed % 5 == 3,
+          .purges_often = !is_frozen && seed % 7 == 0};
+}
+
+}  // namespace parley::sim
