@@ -81,6 +81,11 @@ TEST(NodeSettings, EditsKeepTheOperatorsLinesAndLineEndings) {
             (SettingValues{{"data", "/a \"b\"\\"}, {"id", "7"}, {"priority", "5"}, {"tls", "/t"}}));
 }
 
+TEST(NodeSettings, DoesNotMistakeALineOfAStringForAnExample) {
+  const std::string before = "join = '''\n#id = 1\n'''\n";
+  EXPECT_EQ(edit_node_settings(before, {{"id", "7"}}), before + "id = 7\n");
+}
+
 JoinLine sample_join_line() {
   return {.inviter = {"192.0.2.1", 7701},
           .token = {std::string(16, 'f'), std::string(16, '\xe9')},

@@ -52,6 +52,23 @@ std::string trailing_comment(const std::string& line) {
   return {};
 }
 
+// Returns the index of the line with the commented-out example for `key`. `table` is the parsed file. A line
+// inside a multi-line string may look like an example, but is not a comment.
+std::optional<std::size_t> find_example_line(const std::vector<std::string>& lines, const toml::table& table,
+                                             const std::string& key) {
+  const std::string start = "#" + key + " = ";
+  for (std::size_t index = 0; index < lines.size(); ++index) {
+    const auto spans_line = [line_number = index + 1](const auto& setting) {
+      const toml::source_region& region = setting.second.source();
+      return region.begin.line < line_number && line_number <= region.end.line;
+    };
+    if (lines[index].starts_with(start) && std::none_of(table.begin(), table.end(), spans_line)) {
+      return index;
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::expected<SettingValues, std::string> parse_node_settings(std::string_view text) {
@@ -96,9 +113,8 @@ std::string edit_node_settings(std::string_view text, const SettingChanges& chan
       }
       lines[first] += value ? format_setting(key, *value) + comment + newline : "";
     } else if (value) {
-      const auto example = std::ranges::find_if(
-          lines, [start = "#" + key + " = "](const std::string& line) { return line.starts_with(start); });
-      (example == lines.end() ? appended : *example) += format_setting(key, *value) + newline;
+      const auto example = find_example_line(lines, table, key);
+      (example ? lines[*example] : appended) += format_setting(key, *value) + newline;
     }
   }
   return fmt::format("{}{}{}", prefix, fmt::join(lines, ""), appended);
