@@ -43,8 +43,8 @@ std::vector<const MethodDescriptor*> all_methods() {
   return methods;
 }
 
-// The columns that change with every log entry, even if its command is refused.
-constexpr std::array<std::string_view, 6> kChangedByEveryEntry = {
+// The columns that a log entry may change even if its command is refused.
+constexpr std::array<std::string_view, 6> kChangedDespiteRefusal = {
     "state.applied",          // The entry's position.
     "state.cluster_time_ms",  // The entry's timestamp.
     "state.wall_unix_ms",     // The entry's timestamp.
@@ -69,7 +69,7 @@ std::vector<std::string> all_rows(SQLite::Database& state) {
       std::string row = table;
       for (int i = 0; i < query.getColumnCount(); ++i) {
         const std::string column = table + "." + query.getColumnName(i);
-        if (std::ranges::find(kChangedByEveryEntry, column) == kChangedByEveryEntry.end()) {
+        if (std::ranges::find(kChangedDespiteRefusal, column) == kChangedDespiteRefusal.end()) {
           row += "|" + query.getColumn(i).getString();
         }
       }

@@ -36,7 +36,7 @@ struct MessageFacts {
   [[nodiscard]] MessageId topic() const { return is_thread_only(location.lane) ? thread : MessageId(); }
 };
 
-// Returns the facts of `sends`, which must be consecutive messages in order of id.
+// Returns one MessageFacts for each of `sends`, which must list all messages of one range of ids, in order.
 [[nodiscard]] std::vector<MessageFacts> load_facts(Store& store,
                                                    std::span<const DeliveryQueries::Send> sends);
 // Returns nullopt if the message does not exist.

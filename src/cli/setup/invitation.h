@@ -1,5 +1,6 @@
-// The inviting side of a join: it reserves a node id, and creates a join token that carries this machine's
-// shared settings. The call blocks. Used only on the main thread.
+// The inviting machine's side of a join. invite_machine() reserves a node id unless one is given, creates a
+// join token, and stores the shared settings, which the new machine fetches with that token. The function
+// blocks, and is used only on the main thread.
 #pragma once
 
 #include <stop_token>
