@@ -1,10 +1,9 @@
 #include "acme/messages.h"
 
-#include <algorithm>
-#include <cctype>
 #include <nlohmann/json.hpp>
 
 #include "acme/times.h"
+#include "base/text/ascii.h"
 #include "base/text/terminal_escaping.h"
 
 namespace parley::acme {
@@ -78,9 +77,7 @@ std::optional<Problem> error_field_of(const json& object) {
 
 // The token becomes part of a URL's path and of a response, so RFC 8555 restricts it to base64url.
 bool is_token(std::string_view token) {
-  return !token.empty() && std::ranges::all_of(token, [](unsigned char c) {
-    return c < 0x80 && (std::isalnum(c) != 0 || c == '-' || c == '_');
-  });
+  return !token.empty() && base::has_only_alphanumerics_and("-_", token);
 }
 
 std::string contact_list(const std::string& email) {

@@ -5,13 +5,11 @@
 #include <cstdlib>
 #include <string>
 
+#include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 
 namespace parley::args {
 namespace {
-
-bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 std::optional<bool> parse_legacy_boolean(std::string_view value) {
   constexpr std::array<std::string_view, 8> kTrue = {"true", "yes", "on", "enable", "t", "y", "+", "{}"};
@@ -43,12 +41,10 @@ bool looks_like_option(Syntax syntax, std::string_view word) {
   word.remove_prefix(is_long ? 2 : 1);
   if (syntax == Syntax::legacy) {
     return !word.empty() && !std::string_view("-! \n").contains(word.front()) &&
-           (is_long || !is_digit(word.front()));
+           (is_long || !base::is_ascii_digit(word.front()));
   }
   const std::string_view name = option_name_of(word);
-  return !name.empty() && is_letter(name.front()) && std::ranges::all_of(name, [](char c) {
-    return is_letter(c) || is_digit(c) || c == '-' || c == '_';
-  });
+  return !name.empty() && base::is_ascii_letter(name.front()) && base::has_only_alphanumerics_and("-_", name);
 }
 
 bool is_help_option(Syntax syntax, std::string_view word) {

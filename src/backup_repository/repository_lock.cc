@@ -8,6 +8,7 @@
 
 #include "backup_repository/store/text.h"
 #include "base/hex.h"
+#include "base/text/parse_decimal.h"
 
 namespace parley::backup_repository {
 namespace {
@@ -28,7 +29,7 @@ std::optional<ParsedLockName> parse_lock_name(std::string_view name) {
   if (parts.size() < 5 || (parts[1] != "write" && parts[1] != "collect")) {
     return std::nullopt;
   }
-  const auto written_unix_s = parse_decimal<std::int64_t>(parts[2]);
+  const auto written_unix_s = base::parse_decimal<std::int64_t>(parts[2]);
   const auto cluster_id = base::parse_cluster_id(parts[3]);
   if (!written_unix_s || !cluster_id) {
     return std::nullopt;

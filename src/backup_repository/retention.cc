@@ -8,6 +8,7 @@
 
 #include "backup_repository/store/text.h"
 #include "base/text/ascii_case.h"
+#include "base/text/parse_decimal.h"
 #include "base/text/trim_and_split.h"
 
 namespace parley::backup_repository {
@@ -61,8 +62,8 @@ std::expected<RetentionPolicy, std::string> parse_retention_policy(std::string_v
   RetentionPolicy policy{.recent = 0, .daily = 0, .weekly = 0, .monthly = 0};
   const RetentionPolicy keeps_nothing = policy;
   for (std::size_t i = 0; i < words.size(); i += 2) {
-    const bool is_count_first = parse_decimal<std::uint64_t>(words[i]).has_value();
-    const auto count = parse_decimal<std::uint64_t>(words[is_count_first ? i : i + 1]);
+    const bool is_count_first = base::parse_decimal<std::uint64_t>(words[i]).has_value();
+    const auto count = base::parse_decimal<std::uint64_t>(words[is_count_first ? i : i + 1]);
     const std::string_view name = words[is_count_first ? i + 1 : i];
     const auto rule =
         std::ranges::find(kRetentionRules, name == "last" ? "recent" : name, &RetentionRule::name);

@@ -1,6 +1,5 @@
 #include "base/membership_record.h"
 
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <sstream>
@@ -9,6 +8,7 @@
 
 #include "base/os/atomic_file.h"
 #include "base/os/read_file.h"
+#include "base/text/parse_decimal.h"
 #include "base/text/trim_and_split.h"
 
 namespace parley::base {
@@ -21,11 +21,11 @@ constexpr std::string_view kRecordHeading =
 std::optional<RecordedNode> parse_recorded_node(std::string_view line) {
   std::uint32_t id = 0;
   if (const std::size_t equals = line.find('='); equals != std::string_view::npos) {
-    const std::string_view digits = line.substr(0, equals);
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), id);
-    if (error != std::errc() || end != digits.data() + digits.size()) {
+    const auto number = parse_decimal<std::uint32_t>(line.substr(0, equals));
+    if (!number) {
       return std::nullopt;
     }
+    id = *number;
     line.remove_prefix(equals + 1);
   }
   auto address = parse_address(line);

@@ -5,13 +5,12 @@
 #include <grpcpp/create_channel_posix.h>
 
 #include <algorithm>
-#include <condition_variable>
-#include <mutex>
 #include <optional>
 #include <thread>
 #include <utility>
 
 #include "base/net/unix_socket.h"
+#include "base/threads/interruptible_sleep.h"
 #include "client/connection.h"
 #include "client/grpc_error.h"
 #include "client/unary_call.h"
@@ -35,14 +34,6 @@ std::chrono::milliseconds retry_period(const base::Error& error, const AdminCall
     return call.timeout / 2;
   }
   return {};
-}
-
-// Returns false if a stop is requested.
-bool sleep_unless_stopped(std::chrono::milliseconds length, const std::stop_token& stop) {
-  std::mutex mutex;
-  std::unique_lock lock(mutex);
-  std::condition_variable_any sleeper;
-  return !sleeper.wait_for(lock, stop, length, [&stop] { return stop.stop_requested(); });
 }
 
 }  // namespace
@@ -84,7 +75,7 @@ std::optional<base::Error> AdminClient::invoke(const google::protobuf::Message& 
     }
     base::Error error = to_attempt_error(status, "the node").error;
     if (std::chrono::steady_clock::now() + kAdminRetryPause > began + retry_period(error, call) ||
-        !sleep_unless_stopped(kAdminRetryPause, call.stop)) {
+        !base::sleep_unless_stopped(kAdminRetryPause, call.stop)) {
       return error;
     }
   }
@@ -102,7 +93,7 @@ base::Result<void> AdminClient::back_up(
   std::optional<base::Error> watchdog_error;
   // The watchdog cancels the backup if the node stops responding to status requests.
   std::jthread watchdog([&](const std::stop_token& watchdog_stop) {
-    while (!watchdog_error && sleep_unless_stopped(std::chrono::seconds(1), watchdog_stop)) {
+    while (!watchdog_error && base::sleep_unless_stopped(std::chrono::seconds(1), watchdog_stop)) {
       if (const auto probe_result = status({.timeout = call.timeout, .stop = watchdog_stop});
           !probe_result && probe_result.error().code == base::Code::deadline_exceeded) {
         watchdog_error = probe_result.error();

@@ -3,7 +3,6 @@
 #include <google/protobuf/message_lite.h>
 
 #include <algorithm>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -16,6 +15,7 @@
 #include "base/limits.h"
 #include "base/request_id.h"
 #include "base/request_too_large.h"
+#include "base/threads/interruptible_sleep.h"
 #include "client/client_impl.h"
 #include "client/grpc_error.h"
 #include "client/unary_call.h"
@@ -183,10 +183,7 @@ bool Client::Impl::wait_for_retry(const FailoverState& failover, const CallOptio
   if (!next) {
     return false;
   }
-  std::mutex mutex;
-  std::condition_variable_any sleeper;
-  std::unique_lock lock(mutex);
-  return !sleeper.wait_until(lock, call.stop, *next, [&call] { return call.stop.stop_requested(); });
+  return base::sleep_unless_stopped(*next - steady_clock::now(), call.stop);
 }
 
 UntypedOutcome Client::Impl::write(Message& request, Message& response, const CallOptions& call) {

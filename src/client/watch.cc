@@ -6,11 +6,11 @@
 
 #include <algorithm>
 #include <atomic>
-#include <condition_variable>
 #include <mutex>
 #include <thread>
 #include <utility>
 
+#include "base/threads/interruptible_sleep.h"
 #include "client/client_impl.h"
 #include "client/foreign_servers.h"
 #include "client/grpc_error.h"
@@ -281,10 +281,7 @@ class Watch::Impl {
       return;
     }
     const auto length = std::min(kFirstReconnectPause * (1 << std::min(failures - 1, 5)), kMaxReconnectPause);
-    std::mutex mutex;
-    std::condition_variable_any sleeper;
-    std::unique_lock lock(mutex);
-    sleeper.wait_for(lock, stop, length, [] { return false; });
+    base::sleep_unless_stopped(length, stop);
   }
 
   static constexpr const char* kResyncReason = "RESYNC";

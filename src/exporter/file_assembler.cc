@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/os/atomic_file.h"
+#include "base/text/ascii.h"
 
 namespace parley::exporter {
 namespace {
@@ -18,11 +19,8 @@ std::string exported_path(const chat::File& file) {
   constexpr std::size_t kMaxExtensionBytes = 10;
   const std::string_view name = file.metadata.name;
   const std::string_view extension = name.contains('.') ? name.substr(name.rfind('.') + 1) : "";
-  const auto is_letter_or_digit = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-  };
   const bool keeps_extension = !extension.empty() && extension.size() <= kMaxExtensionBytes &&
-                               std::ranges::all_of(extension, is_letter_or_digit);
+                               std::ranges::all_of(extension, base::is_ascii_alphanumeric);
   const std::string path = fmt::format("{}/{}", kFilesFolder, file.id.value());
   return keeps_extension ? fmt::format("{}.{}", path, extension) : path;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include "base/threads/interruptible_sleep.h"
 
 namespace parley::load {
 namespace {
@@ -55,8 +56,6 @@ std::optional<LeaderInfo> LeaderPoller::latest_after(std::chrono::steady_clock::
 }
 
 void LeaderPoller::run(const std::stop_token& stop) {
-  std::mutex sleep_mutex;
-  std::condition_variable_any sleeper;
   while (!stop.stop_requested()) {
     const auto info = query_leader(client_, {.stop = stop});
     if (info && info->node != 0) {
@@ -66,8 +65,7 @@ void LeaderPoller::run(const std::stop_token& stop) {
         changed_.notify_all();
       }
     }
-    std::unique_lock lock(sleep_mutex);
-    sleeper.wait_for(lock, stop, kPollInterval, [] { return false; });
+    base::sleep_unless_stopped(kPollInterval, stop);
   }
 }
 

@@ -1,12 +1,12 @@
 #include "parleyd/options.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 #include <utility>
 
 #include "base/net/listen_address.h"
 #include "base/node_id_limit.h"
+#include "base/text/parse_decimal.h"
 #include "base/text/trim_and_split.h"
 #include "parleyd/operations_options.h"
 #include "parleyd/setting_values.h"
@@ -23,9 +23,8 @@ std::optional<std::uint32_t> parse_number(std::string_view text, std::uint32_t m
   if (text.starts_with('+')) {
     text.remove_prefix(1);
   }
-  std::uint32_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size() || number > max) {
+  const auto number = base::parse_decimal<std::uint32_t>(text);
+  if (!number || *number > max) {
     return std::nullopt;
   }
   return number;

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -12,6 +11,7 @@
 #include "args/command_line.h"
 #include "args/program.h"
 #include "args/value_parsers.h"
+#include "base/text/parse_decimal.h"
 
 namespace parley::sim {
 namespace {
@@ -25,17 +25,12 @@ constexpr int kExitExcludedOption = 108;
 constexpr int kExitUnexpectedWord = 109;
 constexpr int kExitWrongValueCount = 114;
 
-std::optional<std::uint64_t> parse_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc{} && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
-}
-
 // Accepts "FROM..TO", or a number N, which means 1..N. Returns false if `text` is invalid.
 bool parse_seeds(const std::string& text, SeedRange& seeds) {
   const std::size_t dots = text.find("..");
-  const auto first = dots == std::string::npos ? 1 : parse_number(text.substr(0, dots));
-  const auto last = parse_number(dots == std::string::npos ? text : text.substr(dots + 2));
+  const auto first = dots == std::string::npos ? 1 : base::parse_decimal<std::uint64_t>(text.substr(0, dots));
+  const auto last =
+      base::parse_decimal<std::uint64_t>(dots == std::string::npos ? text : text.substr(dots + 2));
   if (!first || !last || *first > *last) {
     return false;
   }

@@ -3,11 +3,10 @@
 #include <openssl/core_names.h>
 #include <openssl/hmac.h>
 
-#include <algorithm>
 #include <array>
-#include <cctype>
 
 #include "base/hex.h"
+#include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 #include "tls/openssl.h"
 
@@ -23,9 +22,7 @@ constexpr std::int64_t kNodeCertificateLifetime_s = 90 * kDay_s;
 bool is_host_name(const std::string& name) {
   constexpr std::size_t kMaxNameBytes = 253;
   return !name.empty() && name.size() <= kMaxNameBytes && !name.starts_with('.') && !name.ends_with('.') &&
-         std::ranges::all_of(name, [](unsigned char c) {
-           return c < 0x80 && (std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_');
-         });
+         base::has_only_alphanumerics_and("-._", name);
 }
 
 bool is_in_domain(const std::string& host, std::string_view domain) {

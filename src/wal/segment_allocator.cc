@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <utility>
 
 #include "base/ensure.h"
+#include "base/text/parse_decimal.h"
 
 namespace parley::wal {
 namespace {
@@ -36,11 +36,8 @@ std::string segment_file_name(std::uint64_t number, SegmentFileKind kind) {
 
 std::optional<SegmentFileName> parse_segment_file_name(std::string_view name) {
   if (name.size() <= kDigits) return std::nullopt;
-  std::uint64_t number = 0;
-  const std::string digits(name.substr(0, kDigits));
-  const char* const digits_end = digits.data() + digits.size();
-  const auto [end, error] = std::from_chars(digits.data(), digits_end, number);
-  if (error != std::errc() || end != digits_end || number == 0) return std::nullopt;
+  const std::uint64_t number = base::parse_decimal<std::uint64_t>(name.substr(0, kDigits)).value_or(0);
+  if (number == 0) return std::nullopt;
   const auto* const suffix = std::ranges::find(kSuffixes, name.substr(kDigits));
   if (suffix == std::end(kSuffixes)) return std::nullopt;
   return SegmentFileName{.number = number,

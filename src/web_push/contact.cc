@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 #include "base/text/trim_and_split.h"
 #include "web_push/url.h"
@@ -45,7 +46,7 @@ std::expected<ContactParts, std::string> split_contact_email(std::string_view em
   if (base::starts_with_ignoring_case(email, kMailtoPrefix)) {
     email = base::trimmed(email.substr(kMailtoPrefix.size()));
   }
-  if (!is_visible_ascii(email) || std::ranges::count(email, '@') != 1 || email.starts_with('@') ||
+  if (!base::is_visible_ascii(email) || std::ranges::count(email, '@') != 1 || email.starts_with('@') ||
       email.find_first_of("\"#,:;<>?\\") != std::string_view::npos) {
     return std::unexpected(
         "the contact must be one e-mail address in ASCII, such as admin@example.org, or an https:// URL");

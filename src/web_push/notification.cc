@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/ensure.h"
+#include "base/text/ascii.h"
 #include "base/text/terminal_escaping.h"
 #include "outbound/destination.h"
 #include "web_push/encryption.h"
@@ -52,8 +53,8 @@ std::expected<void, std::string> validate_notification(const Notification& notif
   if (base::is_blank(notification.title)) {
     return std::unexpected("a notification needs a title");
   }
-  if (!is_utf8_within(notification.navigate, kMaxNavigateBytes) || !is_visible_ascii(notification.navigate) ||
-      !outbound::parse_destination(notification.navigate)) {
+  if (!is_utf8_within(notification.navigate, kMaxNavigateBytes) ||
+      !base::is_visible_ascii(notification.navigate) || !outbound::parse_destination(notification.navigate)) {
     return std::unexpected(fmt::format(
         "a notification must lead to an absolute https:// or http:// URL of at most {} ASCII characters",
         kMaxNavigateBytes));

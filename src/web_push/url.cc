@@ -1,22 +1,18 @@
 #include "web_push/url.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 #include "outbound/destination.h"
 
 namespace parley::web_push {
 
-bool is_visible_ascii(std::string_view text) {
-  return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
-}
-
 std::expected<base::Address, std::string> server_of_https_url(std::string_view url) {
   if (!base::starts_with_ignoring_case(url, "https://")) {
     return std::unexpected("the URL must begin with https://");
   }
-  if (!is_visible_ascii(url)) {
+  if (!base::is_visible_ascii(url)) {
     return std::unexpected("the URL must not contain spaces, control characters or characters outside ASCII");
   }
   const auto destination = outbound::parse_destination(std::string(url));

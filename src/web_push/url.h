@@ -9,9 +9,6 @@
 
 namespace parley::web_push {
 
-// Returns true if `text` has only ASCII letters, digits and punctuation.
-[[nodiscard]] bool is_visible_ascii(std::string_view text);
-
 // Returns the host and port of an https:// URL that is written in ASCII, as browsers write URLs. The error
 // never quotes the URL, whose path may be a secret.
 [[nodiscard]] std::expected<base::Address, std::string> server_of_https_url(std::string_view url);

@@ -5,7 +5,7 @@
 
 A function has at most 70 lines and a file at most 800. Headers have `#pragma once`. Tests do not sleep to wait for a
 result. No line has a marker of unfinished work, a path of one developer's machine, or trailing white space.
-Code in src/ does not convert case with the functions of the C library, which depend on the locale.
+Code in src/ does not convert case or classify characters with those C library functions that depend on the locale.
 
 --self-check first verifies that each rule catches a deliberate violation.
 """
@@ -23,9 +23,11 @@ MAX_FILE_LINES = 800
 UNFINISHED_MARKERS = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 MACHINE_PATHS = re.compile(r"(?<![\w.])/(home|root|work)/\w")
 LOCALE_CASE_FUNCTIONS = re.compile(r"\b(tolower|toupper|strcasecmp|strncasecmp|strcasestr)\b")
-SLEEPS = re.compile(r"\b(sleep_for|sleep_until|usleep|nanosleep|absl::SleepFor)\b|(?<![\w.:>])sleep\(")
-# Tests wait for a condition with wait_until, which may sleep between two polls.
-SLEEPS_ALLOWED = re.compile(r"(^|/)wait_until\.(h|cc)$")
+LOCALE_CLASS_FUNCTIONS = re.compile(r"\bis(alnum|alpha|blank|cntrl|graph|lower|print|punct|space|upper)\b")
+SLEEPS = re.compile(r"\b(sleep_for|sleep_until|usleep|nanosleep|sleep_unless_stopped|absl::SleepFor)\b|(?<![\w.:>])sleep\(")
+# Tests wait for a condition with wait_until, which may sleep between two polls. The tests of the sleep function itself
+# must sleep too.
+SLEEPS_ALLOWED = re.compile(r"(^|/)(wait_until|interruptible_sleep_test)\.(h|cc)$")
 
 # Matches literals and comments, whose braces and semicolons must not be taken for code.
 LITERAL_OR_COMMENT = re.compile(
@@ -109,6 +111,8 @@ def check(name: str, text: str) -> Iterator[str]:
             yield f"{name}:{number}: sleeps; wait for a condition with a deadline: {line.strip()[:80]}"
         if name.startswith("src/") and LOCALE_CASE_FUNCTIONS.search(line):
             yield f"{name}:{number}: depends on the locale; use base/text/ascii_case.h: {line.strip()[:80]}"
+        if name.startswith("src/") and LOCALE_CLASS_FUNCTIONS.search(line):
+            yield f"{name}:{number}: depends on the locale; use base/text/ascii.h: {line.strip()[:80]}"
         if line.rstrip() != line:
             yield f"{name}:{number}: white space at the end of the line"
 
@@ -135,6 +139,7 @@ def self_check() -> Iterator[str]:
         "src/a/j.cc": "int x; \n",
         "src/a/k.cc": 'auto folder = "/ho' + 'me/ann/data";\n',
         "src/a/l.cc": "int f(int c) { return std::tolower(c); }\n",
+        "src/a/m.cc": "int f(int c) { return std::isalnum(c); }\n",
     }
     for name, text in clean.items():
         for problem in check(name, text):

@@ -1,9 +1,9 @@
 #include "backup_repository/store/s3_address.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include "backup_repository/store/text.h"
+#include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
@@ -11,12 +11,6 @@
 
 namespace parley::backup_repository {
 namespace {
-
-bool has_only_letters_digits_and(std::string_view others, std::string_view text) {
-  return std::ranges::all_of(text, [others](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || others.contains(c);
-  });
-}
 
 // Returns the part of the host name in which S3 providers put the region, or an empty string.
 std::string_view region_in_endpoint(std::string_view endpoint) {
@@ -57,7 +51,7 @@ std::expected<S3Location, std::string> parse_s3_location(std::string_view text) 
     return std::unexpected("the address must have at most 512 bytes, and no control characters");
   }
   const auto parts = split_at("/", text.substr(kScheme.size()));
-  if (parts.empty() || !has_only_letters_digits_and(".-_", parts.front())) {
+  if (parts.empty() || !base::has_only_alphanumerics_and(".-_", parts.front())) {
     return std::unexpected(
         "s3:// must be followed by the bucket's name, which has only letters, digits, dots and hyphens; the "
         "server's address belongs in s3-endpoint, and the keys in s3-credentials-file");
@@ -96,7 +90,7 @@ std::expected<std::string, std::string> parse_s3_endpoint(std::string_view text)
 std::expected<std::string, std::string> parse_s3_region(std::string_view text, std::string_view endpoint) {
   constexpr std::size_t kMaxRegionBytes = 64;  // libcurl's limit.
   text = base::trimmed(text);
-  if (text.size() > kMaxRegionBytes || !has_only_letters_digits_and("-_", text)) {
+  if (text.size() > kMaxRegionBytes || !base::has_only_alphanumerics_and("-_", text)) {
     return std::unexpected("expected a region's name, such as eu-central-1");
   }
   if (!text.empty()) {

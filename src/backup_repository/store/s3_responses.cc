@@ -2,7 +2,7 @@
 
 #include <pugixml.hpp>
 
-#include "backup_repository/store/text.h"
+#include "base/text/parse_decimal.h"
 #include "base/text/terminal_escaping.h"
 
 namespace parley::backup_repository {
@@ -23,7 +23,7 @@ std::optional<S3ListPage> parse_s3_list_page(std::string_view body) {
   }
   for (const pugi::xml_node object : result.children("Contents")) {
     const std::string key = object.child_value("Key");
-    const auto size_bytes = parse_decimal<std::uint64_t>(object.child_value("Size"));
+    const auto size_bytes = base::parse_decimal<std::uint64_t>(object.child_value("Size"));
     if (key.empty() || !size_bytes) {
       return std::nullopt;
     }

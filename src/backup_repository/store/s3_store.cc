@@ -13,15 +13,14 @@
 
 #include <algorithm>
 #include <array>
-#include <condition_variable>
 #include <cstdlib>
 #include <ctime>
-#include <mutex>
 
 #include "backup_repository/store/s3_responses.h"
-#include "backup_repository/store/text.h"
 #include "base/hex.h"
+#include "base/text/parse_decimal.h"
 #include "base/text/percent_encoding.h"
+#include "base/threads/interruptible_sleep.h"
 
 namespace parley::backup_repository {
 namespace {
@@ -59,21 +58,13 @@ bool is_worth_retrying(const outbound::Result& result, int attempt) {
 std::chrono::milliseconds requested_retry_delay(const outbound::Result& result) {
   constexpr unsigned kLongestDelay_s = 60;
   const std::string header = result ? result->header("retry-after").value_or("") : "";
-  return std::chrono::seconds(std::min(parse_decimal<unsigned>(header).value_or(0), kLongestDelay_s));
+  return std::chrono::seconds(std::min(base::parse_decimal<unsigned>(header).value_or(0), kLongestDelay_s));
 }
 
 std::chrono::milliseconds time_until(const std::optional<std::chrono::steady_clock::time_point>& deadline) {
   return deadline
              ? std::chrono::floor<std::chrono::milliseconds>(*deadline - std::chrono::steady_clock::now())
              : std::chrono::milliseconds::max();
-}
-
-// Returns false if a stop was requested first.
-bool sleep_before_retry(std::chrono::milliseconds delay, const std::stop_token& stop) {
-  std::mutex mutex;
-  std::unique_lock lock(mutex);
-  std::condition_variable_any().wait_for(lock, stop, delay, [] { return false; });
-  return !stop.stop_requested();
 }
 
 Error explain_failure(const outbound::Failure& failure, const std::string& object) {
@@ -197,7 +188,7 @@ Result<std::string> S3Store::send(outbound::Request request, const std::string& 
     if (pause >= time_until(options_.deadline)) {
       break;
     }
-    if (!sleep_before_retry(pause, stop)) {
+    if (!base::sleep_unless_stopped(pause, stop)) {
       return interrupted();
     }
     result = send_once();

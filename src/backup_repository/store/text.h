@@ -1,9 +1,7 @@
-// Small text helpers for parsing settings, object names and S3 responses.
+// Splits settings, addresses and object names into their parts.
 #pragma once
 
 #include <algorithm>
-#include <charconv>
-#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -21,14 +19,6 @@ namespace parley::backup_repository {
     text.remove_prefix(std::min(length + 1, text.size()));
   }
   return parts;
-}
-
-// Returns nullopt unless the whole text is a decimal number that fits in T.
-template <class T>
-[[nodiscard]] std::optional<T> parse_decimal(std::string_view text) {
-  T value{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
 }
 
 }  // namespace parley::backup_repository

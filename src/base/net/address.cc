@@ -4,7 +4,7 @@
 #include <netinet/in.h>
 
 #include <algorithm>
-#include <charconv>
+#include "base/text/parse_decimal.h"
 
 namespace parley::base {
 namespace {
@@ -70,13 +70,11 @@ std::expected<Address, std::string> parse_address(std::string_view text, bool al
   if (const auto at = host.find_first_of("/@,="); at != std::string_view::npos) {
     return address_error(text, std::string("a host must not contain \"") + host[at] + "\"");
   }
-  unsigned port = 0;
-  const auto [end, errc] = std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);
-  if (errc != std::errc() || end != port_text.data() + port_text.size() || port > 65535 ||
-      (port == 0 && !allow_port_0)) {
+  const auto port = parse_decimal<std::uint16_t>(port_text);
+  if (!port || (*port == 0 && !allow_port_0)) {
     return address_error(text, "the port must be a number from 1 to 65535");
   }
-  return Address{std::string(host), static_cast<std::uint16_t>(port)};
+  return Address{std::string(host), *port};
 }
 
 std::string to_string(const Address& address) {

@@ -3,7 +3,7 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <charconv>
+#include "base/text/parse_decimal.h"
 
 namespace parley::base {
 namespace {
@@ -28,11 +28,10 @@ std::optional<IpNetwork> IpNetwork::parse(std::string_view text) {
   if (slash == std::string_view::npos) {
     return network;
   }
-  unsigned bits = 0;
   const unsigned max_bits = is_ipv4_text ? 32 : 128;
-  const auto read = std::from_chars(text.begin() + slash + 1, text.end(), bits);
-  const bool is_valid = read.ec == std::errc() && read.ptr == text.end() && bits <= max_bits;
-  return is_valid ? std::optional(network.with_prefix_length(128 - max_bits + bits)) : std::nullopt;
+  const auto bits = parse_decimal<unsigned>(text.substr(slash + 1));
+  const bool is_valid = bits && *bits <= max_bits;
+  return is_valid ? std::optional(network.with_prefix_length(128 - max_bits + *bits)) : std::nullopt;
 }
 
 bool IpNetwork::contains(const IpNetwork& other) const {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 
 namespace parley::base {
@@ -14,19 +15,11 @@ constexpr std::size_t kMaxWebAddressBytes = 255;
 std::uint16_t default_port(WebScheme scheme) { return scheme == WebScheme::https ? 443 : 80; }
 WebScheme default_scheme(std::uint16_t port) { return port == 443 ? WebScheme::https : WebScheme::http; }
 
-bool is_alphanumeric(char c) {
-  return (to_lower_ascii(c) >= 'a' && to_lower_ascii(c) <= 'z') || (c >= '0' && c <= '9');
-}
-
-bool is_valid_host(std::string_view host) {
-  return std::ranges::all_of(
-      host, [](char c) { return is_alphanumeric(c) || c == '.' || c == '-' || c == '_' || c == ':'; });
-}
+bool is_valid_host(std::string_view host) { return has_only_alphanumerics_and(".-_:", host); }
 
 bool is_valid_path(std::string_view path) {
   return !path.contains("//") && !path.contains("/../") && !path.contains("/./") &&
-         std::ranges::all_of(
-             path, [](char c) { return is_alphanumeric(c) || std::string_view("/.-_~%+@").contains(c); });
+         has_only_alphanumerics_and("/.-_~%+@", path);
 }
 
 std::unexpected<std::string> web_address_error(std::string_view text, const std::string& reason) {

@@ -1,6 +1,6 @@
 #include "base/text/percent_encoding.h"
 
-#include <cctype>
+#include "base/text/ascii.h"
 
 namespace parley::base {
 
@@ -9,7 +9,7 @@ std::string percent_encode(std::string_view bytes) {
   std::string encoded;
   for (const char c : bytes) {
     const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x80 && (std::isalnum(byte) != 0 || c == '.' || c == '-' || c == '_')) {
+    if (is_ascii_alphanumeric(c) || c == '.' || c == '-' || c == '_') {
       encoded += c;
     } else {
       encoded += {'%', kUpperDigits[byte >> 4U], kUpperDigits[byte & 0xfU]};

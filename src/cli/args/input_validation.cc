@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "base/limits.h"
+#include "base/text/ascii.h"
 #include "base/text/normalize_text.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/process/exit_code.h"
@@ -42,12 +43,6 @@ bool looks_like_other_encoding(std::string_view text) {
   constexpr char kMaxUtf16HighByte = 6;
   return std::ranges::any_of(text, [](char c) { return c >= 0 && c <= kMaxUtf16HighByte; }) ||
          text.contains("\x1b$");
-}
-
-// Accepts capital letters, because the nodes treat names as case-insensitive.
-bool is_name_char(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' ||
-         c == '-';
 }
 
 // Returns the content of standard input without its final line break.
@@ -96,7 +91,7 @@ base::Result<void> check_name(std::string_view name) {
   if (name.size() > base::kMaxNameBytes) {
     return invalid_input("INVALID_NAME", "name", limit, "the name is too long; use " + limit);
   }
-  if (!std::ranges::all_of(name, is_name_char)) {
+  if (!std::ranges::all_of(name, base::is_account_name_character)) {
     return invalid_input("INVALID_NAME", "name", limit,
                          fmt::format("\"{}\" is not a valid name; use {}", name, limit));
   }

@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "base/limits.h"
+#include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 
 namespace parley::cli {
@@ -13,11 +14,6 @@ namespace {
 
 constexpr std::chrono::seconds kMentionCheckTimeout{2};
 constexpr std::string_view kNamePunctuation = "._-";
-
-bool is_mention_char(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-         kNamePunctuation.contains(c);
-}
 
 std::string without_final_punctuation(const std::string& name) {
   return name.substr(0, name.find_last_not_of(kNamePunctuation) + 1);
@@ -83,11 +79,11 @@ std::vector<std::string> intended_mentions(std::string_view body) {
       continue;
     }
     // An "@" counts only at the start of a word, which excludes email addresses, URLs and an escaped "@".
-    const bool begins_word =
-        at == 0 || (!is_mention_char(body[at - 1]) && !std::string_view("/\\=").contains(body[at - 1]));
+    const bool begins_word = at == 0 || (!base::is_account_name_character(body[at - 1]) &&
+                                         !std::string_view("/\\=").contains(body[at - 1]));
     const std::string_view rest = body.substr(++at);
-    const std::string name =
-        base::to_lower_ascii(std::string_view(rest.begin(), std::ranges::find_if_not(rest, is_mention_char)));
+    const std::string name = base::to_lower_ascii(
+        std::string_view(rest.begin(), std::ranges::find_if_not(rest, base::is_account_name_character)));
     if (begins_word && !without_final_punctuation(name).empty() && name.size() <= base::kMaxNameBytes &&
         std::ranges::count(names, name) == 0) {
       names.push_back(name);

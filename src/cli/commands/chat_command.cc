@@ -15,6 +15,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/ascii.h"
+#include "base/text/shell_quoting.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 #include "cli/args/input_validation.h"
@@ -48,14 +50,8 @@ std::string recipient_arguments(const ChatParties& parties) {
   if (parties.room_id == 0) {
     return fmt::format("{} --recipient-id {}", base::escape_line(parties.peer), parties.peer_id);
   }
-  std::string quoted = "'";
-  for (const char c : base::escape_line(parties.peer)) {
-    quoted += c == '\'' ? R"('\'')" : std::string(1, c);
-  }
-  return quoted + "'";
+  return base::quote_for_shell(base::escape_line(parties.peer));
 }
-
-bool is_ascii_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
 // Returns the trimmed line if it is a slash command: "/?", or a slash and ASCII letters with optional
 // arguments. Returns nullopt for ordinary text, which includes "/etc/hosts", "/ 2", "//foo();" and any text
@@ -63,7 +59,7 @@ bool is_ascii_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <
 std::optional<std::string_view> parse_slash_command(std::string_view line) {
   const std::string_view trimmed = base::trimmed(line);
   const std::string_view word = trimmed.substr(0, trimmed.find(' '));
-  const bool is_word = word.size() > 1 && std::ranges::all_of(word.substr(1), is_ascii_letter);
+  const bool is_word = word.size() > 1 && std::ranges::all_of(word.substr(1), base::is_ascii_letter);
   const bool is_command = line.starts_with('/') && !trimmed.contains('\n') && (is_word || word == "/?");
   return is_command ? std::optional(trimmed) : std::nullopt;
 }

@@ -1,12 +1,10 @@
 // The `import` command: adds the history in an export from Slack, Mattermost or Parley to the chat.
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
-#include <cctype>
 #include <cstdlib>
 #include <memory>
 
+#include "base/text/shell_quoting.h"
 #include "base/text/trim_and_split.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
@@ -85,18 +83,11 @@ ExitCode abandon_import(const CliContext& context, NodeDestination& node, Progre
   return ExitCode::done;
 }
 
-std::string quote_for_shell(const std::string& word) {
-  const bool is_plain = std::ranges::all_of(word, [](unsigned char c) {
-    return std::isalnum(c) != 0 || std::string_view("/._-").contains(static_cast<char>(c));
-  });
-  return is_plain ? word : "'" + boost::replace_all_copy(word, "'", R"('\'')") + "'";
-}
-
 std::string resume_advice(const ImportArgs& args) {
   return fmt::format(
       "the import is incomplete; run the command again to continue. Until then, one conversation may be "
       "read-only, unless you run: parley import --abandon --data {}",
-      quote_for_shell(local_data_folder(args.data)));
+      base::quote_for_shell_if_needed(local_data_folder(args.data)));
 }
 
 ImportOptions complete_import_options(const ImportArgs& args) {
@@ -110,7 +101,7 @@ ImportOptions complete_import_options(const ImportArgs& args) {
   }
   options.source = chat::fold_name(base::trimmed(options.source));
   options.admin_command =
-      fmt::format("parley admin --data {}", quote_for_shell(local_data_folder(args.data)));
+      fmt::format("parley admin --data {}", base::quote_for_shell_if_needed(local_data_folder(args.data)));
   return options;
 }
 

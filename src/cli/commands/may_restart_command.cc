@@ -3,16 +3,15 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cerrno>
-#include <condition_variable>
 #include <filesystem>
 #include <future>
 #include <memory>
-#include <mutex>
 
 #include "base/os/file_descriptor.h"
+#include "base/text/ascii.h"
 #include "base/text/terminal_escaping.h"
+#include "base/threads/interruptible_sleep.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/context/admin_socket.h"
@@ -176,16 +175,9 @@ std::string reason_to_wait(const base::Result<RestartAnswer>& answer) {
 
 // Compares two reasons without their numbers, so that a shrinking lag is not announced again and again.
 bool is_same_reason(std::string one, std::string other) {
-  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
-  std::erase_if(one, is_digit);
-  std::erase_if(other, is_digit);
+  std::erase_if(one, base::is_ascii_digit);
+  std::erase_if(other, base::is_ascii_digit);
   return one == other;
-}
-
-void pause_between_checks(const std::stop_token& stop) {
-  std::mutex mutex;
-  std::unique_lock lock(mutex);
-  std::condition_variable_any().wait_for(lock, stop, kRestartPollInterval, [] { return false; });
 }
 
 ExitCode run_may_restart(CliContext& context, const MayRestartArgs& args) {
@@ -202,7 +194,7 @@ ExitCode run_may_restart(CliContext& context, const MayRestartArgs& args) {
     if (!context.json() && !is_same_reason(std::exchange(announced, reason), reason)) {
       progress.print_notice("waiting: " + base::escape_line(reason));
     }
-    pause_between_checks(stop);
+    base::sleep_unless_stopped(kRestartPollInterval, stop);
     answer = ask_local_node(data, stop);
   }
   progress.end();

@@ -11,6 +11,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "base/text/ascii.h"
 #include "base/text/normalize_text.h"
 #include "base/text/terminal_escaping.h"
 
@@ -89,11 +90,8 @@ std::expected<std::filesystem::path, std::string> profile_folder() {
 }
 
 bool is_profile_name(std::string_view name) {
-  const auto allowed = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-           c == '-' || c == '.';
-  };
-  return !name.empty() && name.size() <= 32 && name.front() != '.' && std::ranges::all_of(name, allowed);
+  return !name.empty() && name.size() <= 32 && name.front() != '.' &&
+         base::has_only_alphanumerics_and("_-.", name);
 }
 
 ProfileStore::ProfileStore(std::filesystem::path folder, const std::string& name)

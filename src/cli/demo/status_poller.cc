@@ -1,8 +1,8 @@
 #include "cli/demo/status_poller.h"
 
-#include <condition_variable>
 #include <utility>
 
+#include "base/threads/interruptible_sleep.h"
 #include "client/client.h"
 
 namespace parley::demo {
@@ -80,8 +80,6 @@ void StatusPoller::poll_node(std::size_t node, const base::Address& address, con
   options.token = token_;
   options.connect_timeout = kStatusTimeout;
   client::Client client(std::move(options));
-  std::mutex sleep_mutex;
-  std::condition_variable_any sleep_timer;
   while (!stop.stop_requested()) {
     const auto response = client.get_status({}, {.timeout = kStatusTimeout, .stop = stop});
     {
@@ -91,9 +89,7 @@ void StatusPoller::poll_node(std::size_t node, const base::Address& address, con
     // All threads poll at the same multiples of the interval, so that the nodes' log positions are
     // comparable.
     const Time now = std::chrono::steady_clock::now();
-    std::unique_lock lock(sleep_mutex);
-    sleep_timer.wait_until(lock, stop, now + kStatusInterval - now.time_since_epoch() % kStatusInterval,
-                           [] { return false; });
+    base::sleep_unless_stopped(kStatusInterval - now.time_since_epoch() % kStatusInterval, stop);
   }
 }
 

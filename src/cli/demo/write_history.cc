@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <utility>
 
 #include "base/ensure.h"
+#include "base/text/parse_decimal.h"
 
 namespace parley::demo {
 namespace {
@@ -158,10 +158,7 @@ std::optional<std::size_t> parse_number_tag(const std::string& body) {
   if (at == std::string::npos) {
     return std::nullopt;
   }
-  const char* const end = body.data() + body.size();
-  std::size_t number = 0;
-  const auto [parsed, error] = std::from_chars(body.data() + at + 2, end, number);
-  return error == std::errc() && parsed == end ? std::optional(number) : std::nullopt;
+  return base::parse_decimal<std::size_t>(body.substr(at + 2));
 }
 
 }  // namespace parley::demo

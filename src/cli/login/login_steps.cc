@@ -4,10 +4,9 @@
 #include <unistd.h>
 
 #include <chrono>
-#include <condition_variable>
-#include <mutex>
 
 #include "base/text/terminal_escaping.h"
+#include "base/threads/interruptible_sleep.h"
 #include "cli/context/rpc_helper.h"
 #include "cli/process/open_browser.h"
 #include "cli/terminal/qr_code.h"
@@ -59,15 +58,13 @@ client::WriteOutcome<v1::FinishDeviceLoginResponse> wait_for_approval(CliContext
       std::chrono::steady_clock::now() + (context.is_timeout_given() ? context.timeout() : kApprovalTimeout);
   Progress progress("waiting for you to enter the code");
   const client::CallOptions call = context.call_options(progress);
-  std::mutex mutex;
-  std::unique_lock lock(mutex);
   while (std::chrono::steady_clock::now() < deadline && !call.stop.stop_requested()) {
     auto outcome = context.client().write<v1::FinishDeviceLoginResponse>(request, call);
     const auto* const done = std::get_if<client::Done<v1::FinishDeviceLoginResponse>>(&outcome);
     if (done == nullptr || done->response.has_session()) {
       return outcome;
     }
-    std::condition_variable_any().wait_for(lock, call.stop, kApprovalPollInterval, [] { return false; });
+    base::sleep_unless_stopped(kApprovalPollInterval, call.stop);
   }
   if (call.stop.stop_requested()) {
     return client::Refused{base::refused(base::Code::cancelled, "CANCELLED", "interrupted")};

@@ -6,11 +6,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <memory>
 
 #include "base/net/listen_address.h"
+#include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
+#include "base/text/parse_decimal.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 
@@ -18,8 +19,6 @@ namespace parley::cli::setup {
 namespace {
 
 using ParsedText = std::expected<std::string, std::string>;
-
-bool is_ascii_digit(char c) { return c >= '0' && c <= '9'; }
 
 // Returns the host and port of an address that may have been copied from a browser. Removes the scheme, the
 // query, the fragment and final slashes. Fails if the address has a path.
@@ -66,7 +65,8 @@ ParsedText to_ascii_domain(const std::string& host) {
     name.pop_back();
   }
   if (const auto bad = std::ranges::find_if_not(
-          name, [](char c) { return (c >= 'a' && c <= 'z') || is_ascii_digit(c) || c == '-' || c == '.'; });
+          name,
+          [](char c) { return (c >= 'a' && c <= 'z') || base::is_ascii_digit(c) || c == '-' || c == '.'; });
       bad != name.end()) {
     return std::unexpected(fmt::format("it contains the character {}", *bad));
   }
@@ -77,7 +77,7 @@ ParsedText to_ascii_domain(const std::string& host) {
   if (dotted.contains(".-") || dotted.contains("-.")) {
     return std::unexpected("one of its parts begins or ends with a hyphen");
   }
-  if (std::ranges::all_of(name.substr(name.rfind('.') + 1), is_ascii_digit)) {
+  if (std::ranges::all_of(name.substr(name.rfind('.') + 1), base::is_ascii_digit)) {
     return std::unexpected("it ends in a number, but is not an IP address");
   }
   return name;
@@ -97,9 +97,8 @@ std::expected<base::Address, std::string> parse_host_and_port(std::string host, 
   std::uint16_t port = 443;
   if (const std::size_t colon = host.rfind(':');
       colon != std::string::npos && !host.ends_with(']') && !is_ip_literal(host)) {
-    const char* const end = host.data() + host.size();
-    const auto parsed = std::from_chars(host.data() + colon + 1, end, port);
-    if (parsed.ec != std::errc() || parsed.ptr != end || port == 0) {
+    port = base::parse_decimal<std::uint16_t>(host.substr(colon + 1)).value_or(0);
+    if (port == 0) {
       return std::unexpected("the port after the colon is not a number from 1 to 65535");
     }
     host.resize(colon);

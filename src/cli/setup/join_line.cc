@@ -2,10 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <cctype>
-
 #include "base/crc32c.h"
 #include "base/hex.h"
+#include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 
 namespace parley::cli::setup {
@@ -90,7 +89,7 @@ std::string encode_join_argument(const JoinLine& line) {
 std::expected<JoinLine, std::string> parse_join_line(std::string_view pasted) {
   std::string text;
   for (const char c : pasted) {
-    if (const auto byte = static_cast<unsigned char>(c); byte < 0x80 && std::isalnum(byte) != 0) {
+    if (base::is_ascii_alphanumeric(c)) {
       text.push_back(base::to_lower_ascii(c));
     }
   }

@@ -3,11 +3,11 @@
 #include <arpa/inet.h>
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <array>
 #include <utility>
 
 #include "base/net/listen_address.h"
+#include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 
 namespace parley::gateway {
@@ -31,12 +31,7 @@ std::string host_without_port(std::string_view host) {
 }
 
 // Returns true if `host` contains only characters that are safe to copy into a header.
-bool is_header_safe(const std::string& host) {
-  return std::ranges::all_of(host, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
-           c == '-' || c == '_' || c == ':';
-  });
-}
+bool is_header_safe(const std::string& host) { return base::has_only_alphanumerics_and(".-_:", host); }
 
 // Returns true if the browser declares the request same-origin (Sec-Fetch-Site), and the page came over HTTPS
 // or from the browser's own machine. DNS rebinding cannot affect such pages, and browsers send Sec-Fetch-Site

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <utility>
 
+#include "base/text/parse_decimal.h"
 #include "gateway/rpc/message_codec.h"
 #include "service/encoding/error_codec.h"
 
@@ -88,13 +88,12 @@ base::Result<std::optional<node::Deadline>> check_connect_headers(const Request&
     return std::nullopt;
   }
   const auto text = request.header("connect-timeout-ms");
-  std::uint64_t timeout_ms = 0;
-  const auto [end, parse_error] = std::from_chars(text.data(), text.data() + text.size(), timeout_ms);
-  if (text.empty() || text.size() > 10 || parse_error != std::errc() || end != text.data() + text.size()) {
+  const auto timeout_ms = base::parse_decimal<std::uint64_t>(text);
+  if (!timeout_ms || text.size() > 10) {
     return std::unexpected(
         invalid_header_error("INVALID_TIMEOUT", "Connect-Timeout-Ms must be a number of 1 to 10 digits."));
   }
-  return std::chrono::steady_clock::now() + std::chrono::milliseconds(timeout_ms);
+  return std::chrono::steady_clock::now() + std::chrono::milliseconds(*timeout_ms);
 }
 
 std::string connect_end_of_stream(const base::Error& status) {

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cstdint>
 
+#include "base/text/parse_decimal.h"
 #include "gateway/rpc/message_codec.h"
 #include "service/encoding/error_codec.h"
 
@@ -70,10 +71,8 @@ std::optional<std::chrono::nanoseconds> parse_grpc_timeout(std::string_view text
   if (text.size() < 2 || text.size() > kMaxDigits + 1) {
     return std::nullopt;
   }
-  std::int64_t count = 0;
-  const std::string_view digits = text.substr(0, text.size() - 1);
-  const auto [end, parse_error] = std::from_chars(digits.data(), digits.data() + digits.size(), count);
-  if (parse_error != std::errc() || end != digits.data() + digits.size() || count < 0) {
+  const std::int64_t count = base::parse_decimal<std::int64_t>(text.substr(0, text.size() - 1)).value_or(-1);
+  if (count < 0) {
     return std::nullopt;
   }
   switch (text.back()) {

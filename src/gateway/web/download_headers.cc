@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/text/ascii_case.h"
+#include "base/text/parse_decimal.h"
 #include "base/text/percent_encoding.h"
 #include "base/text/trim_and_split.h"
 #include "base/text/utf8.h"
@@ -91,12 +92,6 @@ std::string ascii_name(std::string name) {
   return name;
 }
 
-std::optional<std::uint64_t> parse_uint64(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
-}
-
 // Parses a Range header into the half-open interval [begin, end). Returns nullopt unless the header is one
 // valid byte range of a non-empty file. The caller then sends the whole file.
 std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_range(std::string_view header,
@@ -106,8 +101,9 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_range(std::string_v
   if (!header.starts_with(kUnit) || dash == std::string_view::npos || size_bytes == 0) {
     return std::nullopt;
   }
-  const auto first = parse_uint64(header.substr(kUnit.size(), dash - kUnit.size()));
-  const auto last = dash + 1 == header.size() ? UINT64_MAX : parse_uint64(header.substr(dash + 1));
+  const auto first = base::parse_decimal<std::uint64_t>(header.substr(kUnit.size(), dash - kUnit.size()));
+  const auto last =
+      dash + 1 == header.size() ? UINT64_MAX : base::parse_decimal<std::uint64_t>(header.substr(dash + 1));
   if (last && dash == kUnit.size()) {
     return std::pair(size_bytes - std::min(size_bytes, *last), size_bytes);
   }
@@ -153,7 +149,7 @@ DownloadRequest parse_download_request(const Request& request) {
   const std::string_view path = std::string_view(request.path).substr(kFilesPrefix.size());
   const std::string query = "&" + request.query + "&";
   DownloadRequest download{
-      .id = chat::FileId(parse_uint64(path.substr(0, path.find('/'))).value_or(0)),
+      .id = chat::FileId(base::parse_decimal<std::uint64_t>(path.substr(0, path.find('/'))).value_or(0)),
       .force_download = query.contains("&download&") || query.contains("&download="),
       .room_preview = query.contains("&room_preview&"),
       // RFC 9110 defines ranges for GET only.

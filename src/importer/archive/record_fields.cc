@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
+#include "base/text/parse_decimal.h"
 
 namespace parley::importer {
 
@@ -43,10 +43,7 @@ std::string first_of(std::initializer_list<std::string> texts) {
 }
 
 std::optional<std::int64_t> parse_digits(std::string_view text) {
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  const bool is_valid = error == std::errc() && end == text.end() && !text.starts_with('-');
-  return is_valid ? std::optional(number) : std::nullopt;
+  return text.starts_with('-') ? std::nullopt : base::parse_decimal<std::int64_t>(text);
 }
 
 }  // namespace parley::importer

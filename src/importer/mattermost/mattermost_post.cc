@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "chat/model/account_names.h"
 #include "importer/history/message_limits.h"
 #include "importer/history/message_text.h"
@@ -39,7 +40,7 @@ std::string convert_reference(std::string_view reference, const PostContext& con
 // Returns true if the `sign` "@" or "~" can begin a reference after the character `previous`. The rules leave
 // email addresses, URLs and ~~strikethrough~~ alone. The rule for "@" is that of chat::find_mentions().
 bool begins_reference(char previous, char sign) {
-  return sign == '@' ? !webhooks::is_name_character(previous) && previous != '/'
+  return sign == '@' ? !base::is_account_name_character(previous) && previous != '/'
                      : webhooks::is_one_of(previous, " \t\n(*,\"");
 }
 
@@ -51,8 +52,8 @@ std::string convert_references(std::string_view text, const PostContext& context
        at = text.find_first_of("@~")) {
     converted += text.substr(0, at);
     text.remove_prefix(at);
-    std::string_view reference(text.begin(),
-                               std::find_if_not(text.begin() + 1, text.end(), webhooks::is_name_character));
+    std::string_view reference(
+        text.begin(), std::find_if_not(text.begin() + 1, text.end(), base::is_account_name_character));
     reference = reference.substr(0, reference.find_last_not_of('.') + 1);  // A final "." ends the sentence.
     text.remove_prefix(reference.size());
     const bool is_reference = converted.empty() || begins_reference(converted.back(), reference.front());

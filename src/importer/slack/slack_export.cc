@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "chat/model/account_names.h"
 #include "importer/archive/json_records.h"
 #include "importer/archive/legacy_names.h"
@@ -28,7 +29,7 @@ constexpr auto kConversationLists =
 
 bool is_day_file(std::string_view name) {
   return std::ranges::equal(name, std::string_view("0000-00-00.json"), [](char actual, char pattern) {
-    return pattern == '0' ? actual >= '0' && actual <= '9' : actual == pattern;
+    return pattern == '0' ? base::is_ascii_digit(actual) : actual == pattern;
   });
 }
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/link_syntax.h"
 #include "importer/history/message_limits.h"
 #include "webhooks/markdown/characters.h"
@@ -24,7 +25,7 @@ std::optional<std::string> find_packed_file(const std::string& id, const SlackFo
 
 std::string without_access_tokens(std::string_view text) {
   constexpr std::string_view kParameter = "t=xox";
-  const auto is_token_character = [](char c) { return webhooks::is_alphanumeric(c) || c == '-'; };
+  const auto is_token_character = [](char c) { return base::is_ascii_alphanumeric(c) || c == '-'; };
   std::string cleaned;
   for (std::size_t at = text.find(kParameter); at != std::string_view::npos; at = text.find(kParameter)) {
     cleaned += text.substr(0, at);

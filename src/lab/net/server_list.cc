@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/net/listen_address.h"
+#include "base/text/parse_decimal.h"
 #include "base/text/trim_and_split.h"
 
 namespace parley::lab {
@@ -16,9 +16,7 @@ constexpr std::uint32_t kDefaultServerCount = 3;
 
 // Returns the id 0 if the text is not a number.
 ServerId server_id_from(std::string_view text) {
-  std::uint32_t id = 0;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), id);
-  return ServerId(parsed.ptr == text.data() + text.size() ? id : 0);
+  return ServerId(base::parse_decimal<std::uint32_t>(text).value_or(0));
 }
 
 }  // namespace

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "backup_repository/store/s3_address.h"
-#include "backup_repository/store/text.h"
 #include "base/text/ascii_case.h"
+#include "base/text/parse_decimal.h"
 #include "base/text/trim_and_split.h"
 
 namespace parley::operations {
@@ -44,7 +44,7 @@ std::optional<std::chrono::seconds> parse_backup_interval(std::string_view setti
     const auto unit = std::ranges::find_if(kDurationUnits, [word](const DurationUnit& candidate) {
       return candidate.plural.starts_with(word) || candidate.other_name == word;
     });
-    const auto count = backup_repository::parse_decimal<std::uint32_t>(word == lower ? "1" : digits);
+    const auto count = base::parse_decimal<std::uint32_t>(word == lower ? "1" : digits);
     if (!count || word.empty() || unit == kDurationUnits.end() || total > std::chrono::years(1)) {
       return std::nullopt;
     }

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "backup_repository/store/text.h"
 #include "base/hex.h"
+#include "base/text/parse_decimal.h"
 #include "blobs/store.h"
 
 namespace parley::operations {
@@ -35,7 +35,7 @@ std::optional<ChunkObject> parse_object(const std::string& folder,
   const std::string_view name = std::string_view(listed.name).substr(listed.name.rfind('/') + 1);
   const std::size_t dot = name.find('.');
   const auto hash = base::from_hex(name.substr(0, dot));
-  const auto position = backup_repository::parse_decimal<std::uint64_t>(name.substr(dot + 1));
+  const auto position = base::parse_decimal<std::uint64_t>(name.substr(dot + 1));
   if (!hash || hash->size() != sizeof(base::BlobHash) || !position) {
     return std::nullopt;
   }

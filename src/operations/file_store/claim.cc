@@ -3,8 +3,7 @@
 #include <fmt/format.h>
 
 #include <sstream>
-
-#include "backup_repository/store/text.h"
+#include "base/text/parse_decimal.h"
 
 namespace parley::operations {
 
@@ -12,8 +11,8 @@ std::string claim_name(const Claim& claim) { return fmt::format("{}.{}", claim.n
 
 std::optional<Claim> parse_claim(std::string_view name) {
   const std::size_t dot = name.find('.');
-  const auto number = backup_repository::parse_decimal<std::uint64_t>(name.substr(0, dot));
-  const auto nonce = backup_repository::parse_decimal<std::uint64_t>(name.substr(dot + 1));
+  const auto number = base::parse_decimal<std::uint64_t>(name.substr(0, dot));
+  const auto nonce = base::parse_decimal<std::uint64_t>(name.substr(dot + 1));
   if (!number || !nonce) {
     return std::nullopt;
   }

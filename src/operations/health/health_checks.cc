@@ -7,6 +7,7 @@
 #include <future>
 #include <utility>
 
+#include "base/text/shell_quoting.h"
 #include "health/diagnosis.h"
 #include "health/restart_check.h"
 #include "operations/health/api_messages.h"
@@ -23,11 +24,7 @@ std::string data_option_for(const std::string& data_folder) {
   if (error || folder == "/var/lib/parley") {
     return {};
   }
-  std::string quoted;
-  for (const char c : folder) {
-    quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  }
-  return " --data '" + quoted + "'";
+  return " --data " + base::quote_for_shell(folder);
 }
 
 health::TaskStates to_task_states(const TaskSample& sample) {

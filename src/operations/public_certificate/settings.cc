@@ -5,16 +5,13 @@
 #include <algorithm>
 
 #include "base/net/web_address.h"
+#include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 
 namespace parley::operations {
 namespace {
-
-bool is_visible_ascii(std::string_view text) {
-  return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
-}
 
 std::unexpected<std::string> bad_acme_setting(std::string_view text, std::string_view reason) {
   return std::unexpected(fmt::format("\"{}\" {}", base::escape_line(text), reason));
@@ -32,7 +29,7 @@ std::expected<std::string, std::string> acme_directory_url(std::string_view sett
     return std::string(kStagingDirectoryUrl);
   }
   const auto scheme_end = text.find("://");
-  if (scheme_end == std::string_view::npos || !is_visible_ascii(text)) {
+  if (scheme_end == std::string_view::npos || !base::is_visible_ascii(text)) {
     return bad_acme_setting(text,
                             "is not an ACME server; write letsencrypt, letsencrypt-staging, or the URL of a "
                             "directory, such as https://ca.example.org/acme/directory");
@@ -82,8 +79,8 @@ std::expected<std::string, std::string> acme_email(std::string_view setting) {
   if (base::starts_with_ignoring_case(email, kScheme)) {
     email.remove_prefix(kScheme.size());
   }
-  if (email.size() > kMaxEmailBytes || !is_visible_ascii(email) || std::ranges::count(email, '@') != 1 ||
-      email.starts_with('@') || email.ends_with('@') ||
+  if (email.size() > kMaxEmailBytes || !base::is_visible_ascii(email) ||
+      std::ranges::count(email, '@') != 1 || email.starts_with('@') || email.ends_with('@') ||
       email.find_first_of(",;<>?") != std::string_view::npos) {
     return bad_acme_setting(setting, "is not a single e-mail address in ASCII, such as admin@example.org");
   }

@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 #include "base/text/link_syntax.h"
 #include "base/text/utf8.h"
@@ -23,7 +24,7 @@ bool follows_word(std::string_view line, std::size_t at) {
     return false;
   }
   if (at == 1 || !base::is_continuation_byte(line[at - 1])) {
-    return is_ascii_alphanumeric(line[at - 1]);
+    return base::is_ascii_alphanumeric(line[at - 1]);
   }
   const char32_t letter = base::code_point_at(line, at - 2);
   return is_accented_letter_at(line, at - 2) || (letter >= 0x400 && letter <= 0x4ff);
@@ -64,8 +65,8 @@ FenceRun describe_fence_run(std::string_view body, std::size_t line_start, std::
     return next == kNotFound || body[next] == '\n' || body[next] == '\r';
   };
   std::size_t info_end = std::min(body.find_first_not_of(' ', end), body.size());
-  while (info_end < body.size() &&
-         (is_ascii_alphanumeric(body[info_end]) || std::string_view("_+#.-").contains(body[info_end]))) {
+  while (info_end < body.size() && (base::is_ascii_alphanumeric(body[info_end]) ||
+                                    std::string_view("_+#.-").contains(body[info_end]))) {
     ++info_end;
   }
   return {.marker = body[start],
@@ -196,7 +197,7 @@ std::string mask_literal_markup(std::string_view line) {
 
 std::size_t url_length_at(std::string_view line, std::size_t at) {
   const std::string_view rest = line.substr(at);
-  if ((at > 0 && is_ascii_alphanumeric(line[at - 1])) ||
+  if ((at > 0 && base::is_ascii_alphanumeric(line[at - 1])) ||
       !(base::starts_with_link_scheme(rest) || base::starts_with_ignoring_case(rest, "www."))) {
     return 0;
   }
@@ -205,10 +206,6 @@ std::size_t url_length_at(std::string_view line, std::size_t at) {
     ++length;
   }
   return length;
-}
-
-bool is_ascii_alphanumeric(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
 }
 
 bool is_accented_letter_at(std::string_view text, std::size_t at) {

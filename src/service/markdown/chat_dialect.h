@@ -23,8 +23,6 @@ namespace parley::service {
 // the URL is counted too.
 [[nodiscard]] std::size_t url_length_at(std::string_view line, std::size_t at);
 
-[[nodiscard]] bool is_ascii_alphanumeric(char c);
-
 // Whether an accented Latin letter starts at `text[at]`.
 [[nodiscard]] bool is_accented_letter_at(std::string_view text, std::size_t at);
 

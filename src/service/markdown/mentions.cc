@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/text/ascii.h"
 #include "chat/model/account_names.h"
 #include "service/markdown/chat_dialect.h"
 #include "service/markdown/inline_markup.h"
@@ -13,11 +14,6 @@ namespace parley::service {
 namespace {
 
 constexpr std::size_t kMostMentionedNames = base::kMaxMentions + 2;  // Leaves space for @all and @here.
-
-bool is_mention_char(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' ||
-         c == '-';
-}
 
 // Returns true if an "@" that follows the text `before` can start a mention. An "@" after a word is part of
 // an email address, and after a slash it is part of a path. It can still start a mention after an ellipsis,
@@ -29,7 +25,8 @@ bool may_start_mention(std::string_view before, std::size_t previous_mention_end
   if (before.back() == '/') {
     return previous_mention_end == before.size() - 1;
   }
-  return !is_mention_char(before.back()) || (before.back() == '-' && previous_mention_end == before.size());
+  return !base::is_account_name_character(before.back()) ||
+         (before.back() == '-' && previous_mention_end == before.size());
 }
 
 void append_mentions_in_line(std::string_view line, std::vector<std::string>& names) {
@@ -42,7 +39,8 @@ void append_mentions_in_line(std::string_view line, std::vector<std::string>& na
     }
     const std::size_t sign = at;
     const std::string_view rest = line.substr(sign + 1);
-    const std::string_view typed(rest.begin(), std::ranges::find_if_not(rest, is_mention_char));
+    const std::string_view typed(rest.begin(),
+                                 std::ranges::find_if_not(rest, base::is_account_name_character));
     at += typed.size() + 1;
     if (typed.empty() || is_accented_letter_at(line, at) ||
         !may_start_mention(line.substr(0, sign), previous_end)) {

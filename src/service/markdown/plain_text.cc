@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "base/text/ascii.h"
 #include "base/text/utf8.h"
 #include "service/markdown/chat_dialect.h"
 #include "service/markdown/inline_markup.h"
@@ -55,7 +56,7 @@ bool may_open_emphasis(std::string_view line, const MarkerRun& run) {
 bool may_close_emphasis(std::string_view line, const MarkerRun& run) {
   const std::string_view after = line.substr(run.end);
   return run.start > 0 && !is_space_or_control(line[run.start - 1]) && !after.starts_with(kWordJoiner) &&
-         (after.empty() || !is_ascii_alphanumeric(after.front())) &&
+         (after.empty() || !base::is_ascii_alphanumeric(after.front())) &&
          (run.marker == '*' || run.length() == (run.marker == '~' ? 2U : 1U));
 }
 

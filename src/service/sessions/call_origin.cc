@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <span>
 
 #include "base/net/ip_network.h"
+#include "base/text/ascii.h"
 
 namespace parley::service {
 namespace {
@@ -46,8 +46,8 @@ std::string describe_device(std::string_view agent) {
   std::string program = first_matching_name(agent, kBrowserPatterns);
   if (program.empty()) {
     const std::string_view head = agent.substr(0, kMaxProgramBytes);
-    program.assign(head.begin(), std::ranges::find_if_not(head, [](unsigned char c) {
-                     return c < 0x80 && (std::isalnum(c) != 0 || c == '-' || c == '+' || c == '_');
+    program.assign(head.begin(), std::ranges::find_if_not(head, [](char c) {
+                     return base::is_ascii_alphanumeric(c) || c == '-' || c == '+' || c == '_';
                    }));
   }
   const std::string system = first_matching_name(agent, kSystemPatterns);

@@ -12,13 +12,6 @@ constexpr bool is_ascii(char c) { return static_cast<unsigned char>(c) < 0x80U; 
 
 constexpr bool is_space(char c) { return c == ' ' || c == '\t'; }
 
-constexpr bool is_alphanumeric(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
-
-// Whether the name in a mention can contain `c`.
-constexpr bool is_name_character(char c) { return is_alphanumeric(c) || c == '.' || c == '_' || c == '-'; }
-
 constexpr bool is_one_of(char c, std::string_view characters) { return characters.contains(c); }
 
 }  // namespace parley::webhooks

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <initializer_list>
 
+#include "base/text/ascii.h"
 #include "base/text/utf8.h"
 #include "webhooks/markdown/characters.h"
 
@@ -51,7 +52,7 @@ bool can_open_at(const MarkedLine& line, std::size_t at) {
   const bool follows_boundary = is_unicode_space(previous) || is_one_of(line.before(at), "([{\"'");
   const bool starts_code = line.at(at) == '`' && !line.marks[at].is_literal;
   const bool starts_word =
-      is_alphanumeric(line.at(at)) || is_one_of(line.at(at), "\"'#@") || starts_code ||
+      base::is_ascii_alphanumeric(line.at(at)) || is_one_of(line.at(at), "\"'#@") || starts_code ||
       has_category(code_point_or_space_at(line, at),
                    {UTF8PROC_CATEGORY_LU, UTF8PROC_CATEGORY_LL, UTF8PROC_CATEGORY_LO, UTF8PROC_CATEGORY_ND,
                     UTF8PROC_CATEGORY_SC, UTF8PROC_CATEGORY_SO, UTF8PROC_CATEGORY_PS, UTF8PROC_CATEGORY_PI});
@@ -61,8 +62,8 @@ bool can_open_at(const MarkedLine& line, std::size_t at) {
 bool can_close_at(const MarkedLine& line, std::size_t at) {
   const auto next = code_point_or_space_at(line, at);
   const bool is_cjk_punctuation = next == U'、' || next == U'。' || next == U'，' || next == U'：';
-  const bool ends_sentence =
-      is_one_of(line.at(at), ".,;:!?") && !is_alphanumeric(line.at(at + 1)) && line.at(at + 1) != '_';
+  const bool ends_sentence = is_one_of(line.at(at), ".,;:!?") &&
+                             !base::is_ascii_alphanumeric(line.at(at + 1)) && line.at(at + 1) != '_';
   const bool ends_word = is_unicode_space(next) || is_one_of(line.at(at), ")]}\"'-") || ends_sentence;
   return may_insert_at(line, at) && (ends_word || is_cjk_punctuation) &&
          !is_unicode_space(code_point_or_space_before(line, at)) && !is_one_of(line.before(at), "/\\(*~");

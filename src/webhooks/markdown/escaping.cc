@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/ascii.h"
 #include "base/text/link_syntax.h"
 #include "webhooks/markdown/characters.h"
 
@@ -75,7 +76,8 @@ class LiteralEscaper {
   // Whether the backtick at `at` could start or end inline code. A single backtick after a letter or digit is
   // taken for an apostrophe.
   [[nodiscard]] bool could_delimit_code(std::size_t at) const {
-    return has_several_backticks_ && (!is_alphanumeric(line_.before(at)) || line_.at(at + 1) == '`');
+    return has_several_backticks_ &&
+           (!base::is_ascii_alphanumeric(line_.before(at)) || line_.at(at + 1) == '`');
   }
 
   [[nodiscard]] bool could_end_label(std::size_t at) const {
@@ -87,7 +89,8 @@ class LiteralEscaper {
     const char next = line_.at(at + 1);
     switch (text_[at]) {
       case '@':
-        return is_name_character(next) && !is_alphanumeric(previous) && previous != '/';
+        return base::is_account_name_character(next) && !base::is_ascii_alphanumeric(previous) &&
+               previous != '/';
       case '\\':
         return is_one_of(next, "*_") && (is_space(previous) || !is_ascii(previous));
       case '~':

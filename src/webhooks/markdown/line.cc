@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/text/ascii.h"
 #include "base/text/link_syntax.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/utf8.h"
@@ -41,7 +42,7 @@ void append_code(MarkedLine& line, const Span& span) {
   // A backtick directly after a letter or digit does not start inline code, and one directly after another
   // backtick would merge with it. In these cases, insert an invisible word joiner first.
   const char previous = line.before(line.text.size());
-  if (is_alphanumeric(previous) || !is_ascii(previous) || previous == '`') {
+  if (base::is_ascii_alphanumeric(previous) || !is_ascii(previous) || previous == '`') {
     append_literal(line, kWordJoiner, {});
   }
   // Runs of backticks are split, so that they neither end the code nor count as the fence of a code block.
@@ -92,9 +93,9 @@ void append_named_link(MarkedLine& line, std::string_view label, const std::stri
 // Whether `url` is simple enough for the web app to detect all of it as a link when it stands between spaces.
 // The host and port are not validated, so the web app may still reject the URL and show it as text.
 bool is_detected_as_link(std::string_view url) {
-  return base::starts_with_web_scheme(url) && (is_alphanumeric(url.back()) || url.back() == '/') &&
-         std::ranges::all_of(url, [](char c) { return is_name_character(c) || is_one_of(c, ":/?#&=%+~"); }) &&
-         !url.contains("..");
+  return base::starts_with_web_scheme(url) &&
+         (base::is_ascii_alphanumeric(url.back()) || url.back() == '/') &&
+         base::has_only_alphanumerics_and("._-:/?#&=%+~", url) && !url.contains("..");
 }
 
 void append_link(MarkedLine& line, const Span& span, bool is_before_space) {
@@ -121,7 +122,7 @@ void append_link(MarkedLine& line, const Span& span, bool is_before_space) {
 // `following` is the text after the mention. If that text could be read as part of the name, a word joiner is
 // added to end the name.
 void append_mention(MarkedLine& line, const Span& span, std::string_view following) {
-  if (!std::ranges::all_of(span.text, is_name_character)) {
+  if (!std::ranges::all_of(span.text, base::is_account_name_character)) {
     append_literal(line, "@" + span.text, span.style);
     return;
   }

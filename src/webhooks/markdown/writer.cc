@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/ensure.h"
+#include "base/text/ascii.h"
 #include "base/text/normalize_text.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
@@ -171,8 +172,7 @@ void MarkdownWriter::add_code_block(std::string_view code, std::string_view lang
   std::string_view lines = cleaned;
   lines.remove_prefix(lines.starts_with('\n') ? 1 : 0);
   lines.remove_suffix(lines.ends_with('\n') ? 1 : 0);
-  const bool is_language_valid =
-      std::ranges::all_of(language, [](char c) { return is_name_character(c) || is_one_of(c, "+#"); });
+  const bool is_language_valid = base::has_only_alphanumerics_and("._-+#", language);
   const auto fenced = [&, fence = fence_for(lines)](std::string_view content) {
     return fmt::format("{0}{1}\n{2}\n{0}", fence, is_language_valid ? language : "", content);
   };

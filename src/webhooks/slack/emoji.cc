@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "base/text/ascii.h"
 #include "webhooks/markdown/characters.h"
 #include "webhooks/markdown/code_spans.h"
 #include "webhooks/slack/emoji_table.h"
@@ -21,7 +22,7 @@ std::optional<std::string_view> find_in_emoji_table(std::string_view name) {
 // Returns the length of the ":name:" at the start of `text`, whether or not the name is known, or 0.
 std::size_t shortcode_length(std::string_view text) {
   std::size_t end = 1;
-  while (end < text.size() && (is_alphanumeric(text[end]) || is_one_of(text[end], "_+-"))) {
+  while (end < text.size() && (base::is_ascii_alphanumeric(text[end]) || is_one_of(text[end], "_+-"))) {
     ++end;
   }
   return end > 1 && text.substr(end).starts_with(':') ? end + 1 : 0;
@@ -66,7 +67,7 @@ std::string replace_shortcodes(std::string_view text) {
       // Copy one byte, or the whole rest of a URL.
       length = text.starts_with("://") ? std::min(text.find_first_of(" \t\n"), text.size()) : 1;
       replaced += text.substr(0, length);
-      may_start_shortcode = !is_alphanumeric(text.front()) && text.front() != ':';
+      may_start_shortcode = !base::is_ascii_alphanumeric(text.front()) && text.front() != ':';
     }
     text.remove_prefix(length);
   }

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/ascii.h"
 #include "base/text/link_syntax.h"
 #include "base/text/normalize_text.h"
 #include "base/text/terminal_escaping.h"
@@ -39,9 +40,9 @@ std::size_t code_length(std::string_view text) {
 
 // Returns the length of the "@name" at the start of `text`, without any punctuation after the name, or 0.
 std::size_t name_length(std::string_view text) {
-  auto length = static_cast<std::size_t>(std::find_if_not(text.begin() + 1, text.end(), is_name_character) -
-                                         text.begin());
-  while (length > 0 && !is_alphanumeric(text[length - 1])) {
+  auto length = static_cast<std::size_t>(
+      std::find_if_not(text.begin() + 1, text.end(), base::is_account_name_character) - text.begin());
+  while (length > 0 && !base::is_ascii_alphanumeric(text[length - 1])) {
     --length;
   }
   return length;
@@ -77,7 +78,7 @@ bool is_word_boundary(std::string_view line, std::size_t at) {
   const std::string_view rest = line.substr(at);
   static constexpr auto kStarts = std::to_array<std::string_view>(
       {"\u00a0", "«", "»", "，", "：", "\ufe0f", "\xe2", "\xe3\x80", "\xf0\x9f"});
-  return is_ascii(rest.front()) ? !is_alphanumeric(rest.front())
+  return is_ascii(rest.front()) ? !base::is_ascii_alphanumeric(rest.front())
                                 : std::ranges::any_of(kStarts, [rest](std::string_view start) {
                                     return rest.starts_with(start);
                                   });

@@ -10,6 +10,7 @@
 #include <ctime>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/link_syntax.h"
 #include "webhooks/markdown/characters.h"
 #include "webhooks/slack/emoji.h"
@@ -102,7 +103,8 @@ std::string digits_of(std::string text) {
 }
 
 bool has_url_scheme(std::string_view target) {
-  const std::string_view scheme(target.begin(), std::ranges::find_if_not(target, is_alphanumeric));
+  const std::string_view scheme(target.begin(),
+                                std::ranges::find_if_not(target, base::is_ascii_alphanumeric));
   return base::starts_with_link_scheme(target) || scheme == "tel" ||
          (!scheme.empty() && target.substr(scheme.size()).starts_with("://"));
 }
@@ -161,7 +163,7 @@ std::optional<Span> parse_reference(std::string_view content, const IdResolver& 
   const std::string target = decode_entities(take_until(content, '|'));
   const std::string label = decode_text(content);
   const std::string_view id = std::string_view(target).substr(target.empty() ? 0 : 1);
-  const bool is_id = !id.empty() && std::ranges::all_of(id, is_name_character);
+  const bool is_id = !id.empty() && base::has_only_alphanumerics_and("._-", id);
   if (target.starts_with('@') && is_id) {
     return user_reference(id, label, resolver);
   }
