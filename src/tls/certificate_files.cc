@@ -6,6 +6,7 @@
 
 #include "base/os/atomic_file.h"
 #include "base/os/read_file.h"
+#include "base/text/shell_quoting.h"
 #include "tls/openssl.h"
 
 namespace parley::tls {
@@ -39,7 +40,8 @@ Result<CertificateAuthority> load_ca(const std::string& folder) {
   if (::access(ca_certificate_file(folder).c_str(), F_OK) != 0 && errno == ENOENT) {
     return std::unexpected(
         "there is no cluster CA in " + folder +
-        "; on the cluster's first machine, create one with `parley cluster init-tls " + folder +
+        "; on the cluster's first machine, create one with `parley cluster init-tls " +
+        base::quote_for_shell_if_needed(folder) +
         "`; to add another machine, run `parley cluster code` on the first and follow its instructions");
   }
   const auto credential = load_credential(ca_certificate_file(folder), ca_key_file(folder));

@@ -17,7 +17,7 @@ parley_test(parley_demo_test
 parley_test(parley_cli_test
   SOURCES
     basic_commands_test.cc chat_screen_test.cc open_command_test.cc text_and_password_input_test.cc
-  DEPENDS parley_scripted_server parley_cli_runner parley_proto)
+  DEPENDS parley_scripted_server parley_cli_runner parley_proto parley_tls)
 add_dependencies(parley_cli_test parley)
 
 # Tests of the behaviour that scripts rely on: write outcomes, JSON output and input validation.

@@ -11,10 +11,13 @@
 #include <string>
 #include <vector>
 
+#include <ctime>
+#include <fstream>
 #include "tests/cli/cli_runner.h"
 #include "tests/cli/logged_in_user.h"
 #include "tests/client/scripted_server.h"
 #include "tests/support/wait_until.h"
+#include "tls/certificate_authority.h"
 
 namespace parley::testing {
 namespace {
@@ -181,6 +184,15 @@ TEST(Cli, SuggestedCommandKeepsTlsTurnedOff) {
   const CliRunner cli("127.0.0.1:1");
   EXPECT_THAT(cli.run({"--tls=false", "inbox"}).err,
               HasSubstr("parley --servers 127.0.0.1:1 --tls=false login NAME"));
+}
+
+TEST(Cli, SuggestedCommandQuotesArgumentsThatAShellWouldSplitOrExpand) {
+  const CliRunner cli("[::1]:1");
+  const std::string ca_file = cli.config_home() / "our ca.pem";
+  std::ofstream(ca_file)
+      << tls::CertificateAuthority::create({}, std::time(nullptr)).value().credential().chain_pem;
+  EXPECT_THAT(cli.run({"--authority", ca_file, "inbox"}).err,
+              HasSubstr("parley --servers '[::1]:1' --authority '" + ca_file + "' login NAME"));
 }
 
 TEST(Cli, UnreachableServerIsReportedAsUnavailable) {

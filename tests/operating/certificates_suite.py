@@ -101,6 +101,10 @@ class Certificates(ProgramTest):
         (self.folder / "key.pem").chmod(0o640)
         self.assertEqual(self.check_config(0), "")
 
+    def test_suggested_commands_quote_a_folder_with_a_space(self) -> None:
+        self.assertIn("parley cluster init-tls 'our tls'", self.check_config(1, ("--tls", "our tls")))
+        self.assertIn("--tls 'our tls'", self.parley("cluster", "init-tls", "our tls"))
+
     def test_validity_period_of_the_cluster_ca_is_checked(self) -> None:
         self.assertIn("set the clock", self.command("faketime", "1970-01-02", BUILD / "parley", "cluster", "init-tls", "tls", code=1))
         self.command("faketime", "-f", "+1y", BUILD / "parley", "cluster", "init-tls", "tls")

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text/shell_quoting.h"
 #include "cli/bench/bench_fixture.h"
 #include "cli/bench/bench_report.h"
 #include "cli/bench/measurement.h"
@@ -55,8 +56,9 @@ void report_leftover_accounts(const CliContext& context, const std::vector<load:
     names += fmt::format("{}{} (password {})", names.empty() ? "" : ", ", account.name, account.password);
   }
   const auto trust = context.client_options().tls;
+  const std::string servers = fmt::to_string(fmt::join(context.servers(), ","));
   const std::string program =
-      fmt::format("parley --profile bench --servers {}{}", fmt::join(context.servers(), ","),
+      fmt::format("parley --profile bench --servers {}{}", base::quote_for_shell_if_needed(servers),
                   !trust                           ? ""
                   : trust->authorities_pem.empty() ? " --tls"
                                                    : " --authority authority.crt");

@@ -7,6 +7,7 @@
 
 #include "base/hex.h"
 #include "base/membership_record.h"
+#include "base/text/shell_quoting.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
 #include "cli/args/value_parsers.h"
@@ -40,8 +41,8 @@ ExitCode report_ca(const CliContext& context, const std::string& folder, const t
   if (context.json()) {
     print_line(fmt::format(R"({{"certificate":{},"sha256":"{}"}})", json_string(file), fingerprint));
   } else {
-    print_line(base::escape_line(
-        fmt::format("the cluster's CA is in {0}; start the node with --tls {0}{1}", folder, extra_hint)));
+    print_line(base::escape_line(fmt::format("the cluster's CA is in {}; start the node with --tls {}{}",
+                                             folder, base::quote_for_shell_if_needed(folder), extra_hint)));
     print_line(base::escape_line(
         fmt::format("CA certificate for browsers and clients: {}, SHA-256 {}", file, fingerprint)));
   }
@@ -108,7 +109,8 @@ ExitCode join_tls(const CliContext& context, const TlsArgs& args) {
                       "); start the new node with --join, or it will create a separate cluster",
                   context.json());
   }
-  const std::string extra_hint = "; a new node also needs --join " + base::to_string(args.peer);
+  const std::string extra_hint =
+      "; a new node also needs --join " + base::quote_for_shell_if_needed(base::to_string(args.peer));
   return report_ca(context, args.folder, *stored, extra_hint);
 }
 

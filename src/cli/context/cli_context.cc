@@ -8,6 +8,7 @@
 #include "base/ensure.h"
 #include "base/limits.h"
 #include "base/net/address.h"
+#include "base/text/shell_quoting.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
 #include "cli/context/connection_diagnosis.h"
@@ -137,10 +138,11 @@ std::string CliContext::command_prefix() const {
     prefix += " --profile " + settings_.profile;
   }
   if (!settings_.servers.empty()) {
-    prefix += fmt::format(" --servers {}", fmt::join(settings_.servers, ","));
+    prefix +=
+        " --servers " + base::quote_for_shell_if_needed(fmt::to_string(fmt::join(settings_.servers, ",")));
   }
   if (!settings_.ca_file.empty()) {
-    prefix += " --authority " + settings_.ca_file;
+    prefix += " --authority " + base::quote_for_shell_if_needed(settings_.ca_file);
   } else if (settings_.tls.has_value()) {
     prefix += *settings_.tls ? " --tls" : " --tls=false";
   }
