@@ -22,10 +22,10 @@ SEND = b"/parley.v1.MessageService/SendMessage"
 JSON = b'{"recipient":"ann","body":"\\u00e4","recipientId":"1"}'
 
 
-def over_http2(content_type: bytes, body: bytes) -> bytes:
+def over_http2(content_type: bytes, body: bytes, path: bytes = SEND) -> bytes:
     def frame(kind: int, flags: int, stream: int, content: bytes) -> bytes:
         return len(content).to_bytes(3) + bytes([kind, flags]) + stream.to_bytes(4) + content
-    fields = {b":method": b"POST", b":scheme": b"http", b":path": SEND, b":authority": b"a", b"content-type": content_type, b"grpc-timeout": b"5S"}
+    fields = {b":method": b"POST", b":scheme": b"http", b":path": path, b":authority": b"a", b"content-type": content_type, b"grpc-timeout": b"5S"}
     head = b"".join(bytes([0, len(name)]) + name + bytes([len(value)]) + value for name, value in fields.items())
     preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b"")
     return preface + frame(1, 4, 1, head) + frame(0, 1, 1, body) + frame(1, 4, 3, head) + frame(3, 0, 3, bytes(4))
@@ -65,11 +65,13 @@ def seed_inputs() -> dict[str, list[bytes]]:
     head += b"X-Forwarded-For: 192.0.2.1:5, [::2]\r\nUser-Agent: a/1 (linux)\r\n"
     return {
         "http": [head + b"Connect-Timeout-Ms: 5\r\nContent-Length: 2\r\n\r\n{}", head + b"Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n",
+                 b'GET / HTTP/1.1\r\nHost: a\r\nAccept-Encoding: gzip, br;q=0.5\r\nIf-None-Match: "x", W/"abc"\r\n\r\n',
                  b"POST /files/7/a?ticket=" + b"ab" * 50 + b"&download HTTP/1.1\r\nHost: a\r\nRange: bytes=5-90\r\nContent-Length: 5\r\n\r\na.txt"],
         "connect": [SEND + b"\napplication/json\n" + JSON, SEND + b's\napplication/json\n{"messages":[' + JSON + b"]}",
                     SEND + b"\napplication/grpc\n\0\0\0\0\3\n\1a", b"/parley.v1.MessageService/Watch\napplication/connect+json\n\0\0\0\0\2{}"],
         "peer_frame": [b"\n\x0f\n\x0d\x12\x0b\x08\x02\x1112345678", b"\n\x1e\x12\x1c\n\x0b\x08\x01\x1112345678\x12\x0b\x08\x02\x1112345678\x18\x01"],
-        "http2": [over_http2(b"application/json", JSON), over_http2(b"application/grpc", b"\0\0\0\0\3\n\1a")],
+        "http2": [over_http2(b"application/json", JSON), over_http2(b"application/grpc", b"\0\0\0\0\3\n\1a"),
+                  over_http2(b"application/grpc", b"\0\0\0\0\2hi" * 4, path=b"/stream")],
         "peer_wire": [b"PARLEY NODE 1\r\n\0\0\0\0\2\2\0\0\0\0\n\0\2\0\0\0\1no"],
         "log": [log],
         "command": [log[at:at + 2 + log[at + 1]] for at in range(len(log) - 1) if log[at] & 7 == 2],
@@ -106,6 +108,14 @@ def seed_inputs() -> dict[str, list[bytes]]:
         "passkey": passkey_seeds(),
         "id_token": id_token_seeds(),
         "typed_code": ["１２３\u200b 456".encode(), b"7K2M-x9qd-40hv-tc5e-b8wn-r3fz"],
+        "file_store_records": [b"is_making_backup 1\nstore_problem a b\nplace store\nsilent_member 2\nsurplus_blobs 3\n", b"3.12345\n4.7\n",
+                               b"phase 1\nfolder " + b"0" * 32 + b"\ninherited_folders a b\ndeletion_fence 7\ncopied_through " + b"ab" * 32],
+        "membership_record": [b"# A comment\n1=a.example:7001\r\n[::1]:7001\n"],
+        "stored_fields": [b"01890a5d-ac96-774b-bcce-b302099a8057", b"00000000000000000001.log", b"\1" + bytes(30)],
+        "join": [b"t" * 32 + bytes(14) + b"a.example:7001", b"parley setup --join join1x0100", b"ab" * 32, b"value acme 2\nonfile s3-ca 1\na"],
+        "settings_editor": [b'/a "b"\ndata = "#c" # d\r\njoin = """\ne"""\nid = 1', b'/a\n\xef\xbb\xbf#data = "b"\ninsecure = true\n'],
+        "addresses": ["HTTPS://Bücher.example.org:8443/?a#b".encode(), b"[::1]:443", b"1=alpha:7601, beta:7601"],
+        "terminal_text": ["a\r\nb\x1b[2J\t\u202e\u2028\U000e0041会".encode()],
         "lab_trace": [path.read_bytes() for path in sorted(ROOT.glob("src/lab/counterexamples/*.json"))]}
 
 
