@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+
 #include "base/threads/interruptible_sleep.h"
 
 namespace parley::load {

@@ -1,4 +1,4 @@
-// Checks the URLs that occur in Web Push. Any thread may call these functions.
+// Checks the URLs that occur in Web Push. Any thread may call this function.
 #pragma once
 
 #include <expected>

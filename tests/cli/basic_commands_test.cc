@@ -7,12 +7,12 @@
 
 #include <atomic>
 #include <csignal>
+#include <ctime>
+#include <fstream>
 #include <mutex>
 #include <string>
 #include <vector>
 
-#include <ctime>
-#include <fstream>
 #include "tests/cli/cli_runner.h"
 #include "tests/cli/logged_in_user.h"
 #include "tests/client/scripted_server.h"

@@ -1,9 +1,13 @@
 #include "command_line_fuzz.h"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
 #include <ranges>
 #include <string>
+
 #include "base/crc32c.h"
 #include "base/ensure.h"
 #include "base/hex.h"
@@ -57,8 +61,8 @@ void fuzz_settings_editor(std::string_view bytes) {
   if (!expected || !base::is_utf8(value)) {
     return;
   }
-  // A TOML table is parsed as an empty value. parleyd rejects a file with a table, so the editor only needs
-  // to survive such a file.
+  // parse_node_settings() returns an empty string for a TOML table. parleyd rejects files with tables, so for
+  // a file with an empty value, this target checks only that the editor does not crash.
   const bool may_have_table =
       std::ranges::any_of(*expected, [](const auto& setting) { return setting.second.empty(); });
   (*expected)["data"] = value;

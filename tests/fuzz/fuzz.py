@@ -71,7 +71,7 @@ def seed_inputs() -> dict[str, list[bytes]]:
                     SEND + b"\napplication/grpc\n\0\0\0\0\3\n\1a", b"/parley.v1.MessageService/Watch\napplication/connect+json\n\0\0\0\0\2{}"],
         "peer_frame": [b"\n\x0f\n\x0d\x12\x0b\x08\x02\x1112345678", b"\n\x1e\x12\x1c\n\x0b\x08\x01\x1112345678\x12\x0b\x08\x02\x1112345678\x18\x01"],
         "http2": [over_http2(b"application/json", JSON), over_http2(b"application/grpc", b"\0\0\0\0\3\n\1a"),
-                  over_http2(b"application/grpc", b"\0\0\0\0\2hi" * 4, path=b"/stream")],
+                  over_http2(b"application/grpc", b"".join(size.to_bytes(5) + bytes(size) for size in (0, 2, 16, 17)), path=b"/stream")],
         "peer_wire": [b"PARLEY NODE 1\r\n\0\0\0\0\2\2\0\0\0\0\n\0\2\0\0\0\1no"],
         "log": [log],
         "command": [log[at:at + 2 + log[at + 1]] for at in range(len(log) - 1) if log[at] & 7 == 2],

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <string>
 #include <string_view>
+
 #include "base/net/address.h"
 #include "base/text/ascii.h"
 

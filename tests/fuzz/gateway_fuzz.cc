@@ -1,10 +1,17 @@
 #include "gateway_fuzz.h"
 
 #include <sys/socket.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <limits>
+#include <memory>
+#include <optional>
 #include <tuple>
+#include <utility>
+
 #include "base/ensure.h"
 #include "base/os/file_descriptor.h"
 #include "fuzz_input.h"

@@ -11,7 +11,8 @@ void fuzz_http(std::string_view bytes);
 // The input holds the path on its first line, the content type on its second, and then the body.
 void fuzz_connect(std::string_view bytes);
 
-// These two targets send the input to a real connection object, through a socket pair.
+// These two targets feed the input to a real connection: the first half as data that was already read, and
+// the second half through a socket pair.
 void fuzz_http2(std::string_view bytes);
 void fuzz_peer_wire(std::string_view bytes);
 

@@ -1,4 +1,4 @@
-// libFuzzer targets for the parsers of untrusted input. The environment variable PARLEY_PARSER selects one.
+// libFuzzer targets for Parley's own parsers. The environment variable PARLEY_PARSER selects one.
 // No parser may crash, hang or leak. Some targets, such as those for peer frames and commands, also check
 // that encoding a parsed value and parsing it again gives the same value.
 #include <google/protobuf/stubs/logging.h>

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+
 #include "base/ensure.h"
 #include "base/membership_record.h"
 #include "base/request_id.h"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests scripts/failed_tests.awk, which summarizes the failures at the end of a CI log, on the output of a real CTest."""
+"""Runs scripts/failed_tests.awk on real CTest output. That script summarizes the failures at the end of a CI log."""
 import subprocess
 import tempfile
 import unittest

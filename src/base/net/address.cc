@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 
 #include <algorithm>
+
 #include "base/text/parse_decimal.h"
 
 namespace parley::base {

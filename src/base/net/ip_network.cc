@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
+
 #include "base/text/parse_decimal.h"
 
 namespace parley::base {

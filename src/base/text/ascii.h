@@ -27,7 +27,7 @@ namespace parley::base {
                              [others](char c) { return is_ascii_alphanumeric(c) || others.contains(c); });
 }
 
-// Returns true if `text` has only ASCII letters, digits and punctuation. A space is not visible.
+// Returns true if `text` has only ASCII letters, digits and punctuation, and no spaces.
 [[nodiscard]] constexpr bool is_visible_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
 }

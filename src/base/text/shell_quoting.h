@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+
 #include "base/text/ascii.h"
 
 namespace parley::base {

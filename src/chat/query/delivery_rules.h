@@ -36,7 +36,7 @@ struct MessageFacts {
   [[nodiscard]] MessageId topic() const { return is_thread_only(location.lane) ? thread : MessageId(); }
 };
 
-// Returns one MessageFacts for each of `sends`, which must list all messages of one range of ids, in order.
+// Returns the facts of each send. `sends` must be sorted by id, and must skip no message in its id range.
 [[nodiscard]] std::vector<MessageFacts> load_facts(Store& store,
                                                    std::span<const DeliveryQueries::Send> sends);
 // Returns nullopt if the message does not exist.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+
 #include "base/text/parse_decimal.h"
 
 namespace parley::importer {

@@ -25,7 +25,7 @@ enum class Relevance : std::uint8_t {
 [[nodiscard]] Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver,
                                      std::uint8_t open_term, const Bounds& bounds);
 
-// Returns the one heartbeat that replaces all appends and heartbeats from the past leader `from` to `to`.
+// Returns the heartbeat that replaces every append and heartbeat that a past leader sent to one node.
 [[nodiscard]] raft::Message past_leader_message(NodeIndex from, NodeIndex to);
 
 }  // namespace parley::lab::model_checker

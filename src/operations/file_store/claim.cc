@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <sstream>
+
 #include "base/text/parse_decimal.h"
 
 namespace parley::operations {

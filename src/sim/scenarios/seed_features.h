@@ -1,5 +1,4 @@
-// Decides from a seed's number which clients and which optional behaviour its run with random faults
-// includes.
+// Decides, from the seed alone, which clients and optional features a random-fault run includes.
 //
 // Turning a feature on or off changes everything that happens in a run, so a seed may stop finding a bug that
 // it is known to find. The rule for a new feature must therefore leave out the seeds up to kLastFrozenSeed
@@ -10,7 +9,8 @@
 
 namespace parley::sim {
 
-// The runs up to this seed must not change, because they find the planted bugs in tests/sim/plants.
+// The seeds up to this one are frozen: their runs must not change, because they find the planted bugs in
+// tests/sim/plants.
 inline constexpr std::uint64_t kLastFrozenSeed = 1'000;
 
 struct SeedFeatures {
