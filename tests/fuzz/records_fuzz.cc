@@ -19,7 +19,7 @@ namespace parley {
 void fuzz_file_store_records(std::string_view bytes) {
   const std::string text(bytes);
 
-  // The encoder shortens long descriptions of problems, so compare the encoded reports.
+  // Encoding truncates a report's long error messages, so the round trip starts from an encoded report.
   const std::string report = operations::encode_member_report(operations::decode_member_report(text));
   base::ensure(operations::encode_member_report(operations::decode_member_report(report)) == report,
                "a report survives a round trip");

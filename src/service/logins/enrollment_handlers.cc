@@ -52,8 +52,8 @@ base::Result<chat::AccountId> find_enrolling_account(const CallBase& call, chat:
   return (*stored)->account;
 }
 
-// Builds the second factor that the request adds. If it is a passkey, verifies its registration. A late retry
-// must pass these checks too, so an authenticator app's code, which expires, is not checked here.
+// Builds the second factor that the request adds, and verifies the registration of a passkey. The code of an
+// authenticator app is not checked here, because a retry of the request may arrive after the code expires.
 base::Result<chat::SecondFactor> validate_new_factor(const v1::AddSecondFactorRequest& request,
                                                      const Enrollment& enrollment, const LoginKey& key) {
   const auto label = chat::check_line(request.label(), "label", kMaxLoginLabelChars);

@@ -24,8 +24,8 @@ struct SeedFeatures {
   // configuration.
   bool promotes_learners_late = false;
 
-  // A client uploads files. Such a run may wipe a node's disk only while all nodes are ready, so the runs
-  // without uploads are needed to test the loss of a disk at other moments.
+  // The run includes a client that uploads files. In such a run, the nemesis wipes a disk only while all
+  // nodes are ready. Only the runs without uploads therefore test the loss of a disk at other moments.
   bool uploads_files = false;
 
   // While faults are being injected, the clients begin to send commands that need a newer state format (see
