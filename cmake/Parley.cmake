@@ -138,7 +138,8 @@ function(parley_use_real_password_cost)
   set_tests_properties(${ARGN} PROPERTIES ENVIRONMENT_MODIFICATION LD_PRELOAD=unset:)
 endfunction()
 
-# Builds a GoogleTest program and registers it as a test.
+# Builds a GoogleTest program and registers it as a test. Prefer adding a file to an existing program: each program
+# compiles its own copy of the common templates, which adds several seconds to a full build.
 #
 # OWN_NETWORK runs the program in a new network namespace, which requires root. Every test that adds a network interface
 # needs this option. Browser tests run at the same time, and Chromium aborts its pending requests with

@@ -29,7 +29,7 @@ set(parley_header_rules
   # options, or lack a library that their folder's header needs.
   "^proto:|:(peers_etcd_proto|parley_version|parley_.*_preload)$=none"
   ":(parley_launcher|parley_sim_disk|parley_lab_model_checker|wal_bench|raft_bench|bench_http2_client)$=standard"
-  ":parley_chat_text$=standard"
+  ":(parley_chat_text|parley_sim_scheduler)$=standard"
   ":(parley_cli_runner|parley_http_connection|parley_test_mutator|raft_example_test|lab_plant_.*|lab_unpatched_.*)$=test"
   ":parley_cli_cluster_test$=server_test"
   "^src/chat:|:chat_bench$=chat"
@@ -38,7 +38,7 @@ set(parley_header_rules
   "^(src/(client|cli|load)|bench.*):=client"
   "^src/lab:=lab"
   "^src/=standard"
-  "^tests/(chat|node|operations|sim|blobs):=node_test"
+  "^tests/(chat|node|operations|sim):=node_test"
   "^tests/(service|gateway|fuzz):=server_test"
   "^tests/(client|cli|load|process|soak):=client_test"
   "^tests/=test")

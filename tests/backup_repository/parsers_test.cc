@@ -2,8 +2,6 @@
 // same.
 #include <gmock/gmock.h>
 
-#include <cstdlib>
-
 #include "backup_repository/format/manifest.h"
 #include "backup_repository/format/object_codec.h"
 #include "backup_repository/retention.h"
@@ -11,6 +9,7 @@
 #include "backup_repository/store/s3_address.h"
 #include "backup_repository/store/s3_credentials.h"
 #include "tests/backup_repository/fake_source.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::backup_repository {
 namespace {
@@ -132,10 +131,8 @@ TEST(ManifestFormat, SurvivesARoundTripAndRejectsEveryTruncation) {
 // A real node wrote this repository. Never regenerate it: it stands for the backups that operators already
 // have.
 TEST(RepositoryFormat, Format1StaysReadable) {
-  const char* const root = std::getenv("PARLEY_SOURCE_DIR");
-  ASSERT_NE(root, nullptr) << "set PARLEY_SOURCE_DIR, as ctest does";
   const RepositoryAccess access{
-      std::make_shared<FolderStore>(std::string(root) + "/tests/backup_repository/format-1"),
+      std::make_shared<FolderStore>(parley::testing::repository_root() / "tests/backup_repository/format-1"),
       "correct horse battery staple"};
   const auto chat = restore_fake_chat(access);
   ASSERT_EQ(outcome_of(chat), "success");

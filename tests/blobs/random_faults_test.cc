@@ -3,13 +3,14 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 
 #include "tests/blobs/simulated_blob_cluster.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::blobs::testing {
 namespace {
 
+using parley::testing::number_from_environment;
 using namespace std::chrono_literals;
 
 // One run with one seed, on a cluster of three to five nodes.
@@ -151,14 +152,9 @@ class RandomBlobRun {
   std::set<const SimulatedNode*> damaged_;  // Nodes with a damaged blob, which only a read can detect.
 };
 
-std::uint64_t setting(const char* name, std::uint64_t fallback) {
-  const char* const text = std::getenv(name);
-  return text != nullptr ? std::stoull(text) : fallback;
-}
-
 TEST(BlobSimulation, StoredBlobsStayOnMajorityAndEventuallyReachAllNodes) {
-  const std::uint64_t first = setting("PARLEY_SEED", 1);
-  const std::uint64_t runs = setting("PARLEY_RUNS", 150);
+  const std::uint64_t first = number_from_environment("PARLEY_SEED", 1);
+  const std::uint64_t runs = number_from_environment("PARLEY_RUNS", 150);
   std::uint64_t stored = 0;
   std::uint64_t replays = 0;
   for (std::uint64_t seed = first; seed < first + runs && !HasFailure(); ++seed) {

@@ -10,32 +10,21 @@ parley_test(chat_test
     session_model_test.cc sql_cost_test.cc sweep_test.cc unread_counter_test.cc
     validation_and_encoding_test.cc
     activity_test.cc format_six_activity_test.cc item_budget_test.cc settling_in_test.cc threads_test.cc
-    delivery/scan_model_test.cc delivery/scan_test.cc
+    delivery/scan_test.cc
     integrations/bots_test.cc integrations/hooks_test.cc integrations/push_subscriptions_test.cc
     integrations/random_integrations_test.cc integrations/rate_limits_test.cc
-  DEPENDS chat_test_harness rapidcheck)
-parley_test(chat_activity_model_test
-  SOURCES activity_model.cc activity_model_test.cc
-  DEPENDS chat_test_harness fmt::fmt)
-parley_test(chat_search_test
-  SOURCES search/search_index_test.cc search/search_words_test.cc
-  DEPENDS chat_test_harness)
-parley_test(chat_logins_test
-  SOURCES logins/second_factors_test.cc logins/sso_test.cc
-  DEPENDS chat_test_harness)
-parley_test(chat_erasure_test
-  SOURCES erasure/erasure_test.cc erasure/random_erasure_test.cc
-  DEPENDS chat_test_harness)
-parley_test(chat_reader_cache_test
-  SOURCES query/reader_cache_test.cc
-  DEPENDS chat_test_harness)
+    erasure/erasure_test.cc logins/second_factors_test.cc logins/sso_test.cc
+  DEPENDS chat_test_harness rapidcheck TIMEOUT 180)
+# Random tests whose runs are selected by PARLEY_SEED and PARLEY_RUNS.
+parley_test(chat_seeded_test
+  SOURCES
+    activity_model.cc activity_model_test.cc delivery/scan_model_test.cc erasure/random_erasure_test.cc
+    query/reader_cache_test.cc
+  DEPENDS chat_test_harness fmt::fmt TIMEOUT 180)
 parley_test(chat_state_test
   SOURCES
     checksum_vfs_test.cc cluster_records_test.cc insert_buffer_test.cc state_copy_test.cc state_hash_test.cc
     state_inspection_test.cc sqlite/wal_size_test.cc sqlite/wal_write_buffer_test.cc
     commands/plain_send_codec_test.cc sqlite/state_purge_test.cc commands/plain_import_codec_test.cc
+    search/search_index_test.cc search/search_words_test.cc
   DEPENDS chat_test_harness)
-# The SQL cost tests extract the SQL statements from the source code.
-set_property(SOURCE sql_cost_test.cc APPEND PROPERTY COMPILE_DEFINITIONS "PARLEY_SOURCES=\"${PROJECT_SOURCE_DIR}/src\"")
-set_property(SOURCE search/search_words_test.cc APPEND PROPERTY COMPILE_DEFINITIONS
-  "PARLEY_SEARCH_WORDS=\"${CMAKE_CURRENT_SOURCE_DIR}/search_words.tsv\"")

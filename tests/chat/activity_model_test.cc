@@ -9,15 +9,16 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <random>
 #include <string>
 
 #include "tests/chat/chat_harness.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::chat::testing {
 namespace {
 
+using parley::testing::number_from_environment;
 using ConversationKind = ModelConversation::Kind;
 
 std::string describe_item(const ModelItem& item) {
@@ -563,11 +564,6 @@ class ActivityModelCheck {
   std::map<AccountId, std::optional<QuietHours>> quiet_hours_;
   std::string chat_name_;
 };
-
-std::uint64_t number_from_environment(const char* name, std::uint64_t fallback) {
-  const char* const text = std::getenv(name);
-  return text != nullptr ? std::stoull(text) : fallback;
-}
 
 // PARLEY_SEED sets the first seed, and PARLEY_RUNS the number of seeds. With PARLEY_RUNS=1, the test compares
 // the state with the model after every step instead of every 40th, to find the command that causes a

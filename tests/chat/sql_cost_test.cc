@@ -21,6 +21,7 @@
 #include "tests/chat/logins/sql_workload.h"
 #include "tests/chat/statement_explainer.h"
 #include "tests/chat/statement_tracer.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::chat {
 namespace {
@@ -254,13 +255,14 @@ void add_statements(const std::string& text, std::set<std::string>& statements) 
 // - the lab, which has a chat of its own.
 std::set<std::string> statements_in_source() {
   std::set<std::string> statements;
-  for (const auto& file : std::filesystem::recursive_directory_iterator(PARLEY_SOURCES)) {
+  const std::string sources = parley::testing::repository_root() / "src";
+  for (const auto& file : std::filesystem::recursive_directory_iterator(sources)) {
     const std::string extension = file.path().extension();
     const bool is_included = file.path().filename() != "schema.cc" &&
                              !file.path().filename().string().starts_with("search_") &&
-                             !file.path().string().starts_with(PARLEY_SOURCES "/importer/") &&
-                             !file.path().string().starts_with(PARLEY_SOURCES "/sim/") &&
-                             !file.path().string().starts_with(PARLEY_SOURCES "/lab/");
+                             !file.path().string().starts_with(sources + "/importer/") &&
+                             !file.path().string().starts_with(sources + "/sim/") &&
+                             !file.path().string().starts_with(sources + "/lab/");
     if ((extension == ".cc" || extension == ".h") && is_included) {
       std::ifstream in(file.path());
       add_statements({std::istreambuf_iterator<char>(in), {}}, statements);
@@ -521,7 +523,7 @@ TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
   const auto is_buffered_insert = [](const std::string& sql) { return sql.starts_with("INSERT OR FAIL"); };
   std::set<std::string> in_source = statements_in_source();
   std::erase_if(in_source, is_buffered_insert);
-  ASSERT_GE(in_source.size(), 40U) << "the source was not found in " PARLEY_SOURCES;
+  ASSERT_GE(in_source.size(), 40U) << "too few SQL statements were found in the source";
   StatementTracer tracer;
   ChatHarness harness({.max_results = 20,
                        .max_events = 15,

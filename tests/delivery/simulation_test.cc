@@ -4,22 +4,20 @@
 
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <string>
+
+#include "tests/support/test_environment.h"
 
 namespace parley::delivery::testing {
 namespace {
 
+using parley::testing::number_from_environment;
+
 constexpr std::uint64_t kDefaultRuns = 300;
 
-std::uint64_t environment_number(const char* name, std::uint64_t fallback) {
-  const char* const text = std::getenv(name);
-  return text != nullptr ? std::stoull(text) : fallback;
-}
-
 TEST(DeliverySimulator, NothingDueIsSkipped) {
-  const std::uint64_t first = environment_number("PARLEY_SEED", 1);
-  const std::uint64_t runs = environment_number("PARLEY_RUNS", kDefaultRuns);
+  const std::uint64_t first = number_from_environment("PARLEY_SEED", 1);
+  const std::uint64_t runs = number_from_environment("PARLEY_RUNS", kDefaultRuns);
   SimulationResult total;
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
     const SimulationResult result = simulate_delivery(seed);
@@ -42,9 +40,9 @@ TEST(DeliverySimulator, NothingDueIsSkipped) {
 }
 
 TEST(DeliverySimulator, AHangingCrowdDelaysNoOtherOrigin) {
-  const std::uint64_t first = environment_number("PARLEY_SEED", 1);
+  const std::uint64_t first = number_from_environment("PARLEY_SEED", 1);
   // These runs have many receivers, so there are fewer of them.
-  const std::uint64_t runs = 1 + environment_number("PARLEY_RUNS", kDefaultRuns) / 100;
+  const std::uint64_t runs = 1 + number_from_environment("PARLEY_RUNS", kDefaultRuns) / 100;
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
     ASSERT_EQ(simulate_hanging_crowd(seed).violation, "")
         << "replay with PARLEY_SEED=" << seed << " PARLEY_RUNS=1";

@@ -3,14 +3,16 @@
 #include <fmt/format.h>
 #include <openssl/err.h>
 
-#include <cstdlib>
 #include <random>
 
 #include "base/hex.h"
+#include "tests/support/test_environment.h"
 #include "tls/base64url.h"
 
 namespace parley::identity {
 namespace {
+
+using parley::testing::number_from_environment;
 
 unsigned char* writable(std::string& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
 
@@ -18,11 +20,6 @@ std::string padded_bytes(const BIGNUM* number, int size_bytes) {
   std::string bytes(static_cast<std::size_t>(size_bytes), '\0');
   tls::ensure_openssl(BN_bn2binpad(number, writable(bytes), size_bytes) == size_bytes);
   return bytes;
-}
-
-std::uint64_t environment_number(const char* name, std::uint64_t fallback) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? fallback : std::stoull(text);
 }
 
 }  // namespace
@@ -107,8 +104,8 @@ std::string with_length(std::string_view bytes) {
 std::string cbor_bytes(std::string_view bytes) { return unhex("59") + with_length(bytes); }
 
 void for_each_mutation(const std::string& original, const std::function<void(const std::string&)>& check) {
-  const std::uint64_t first = environment_number("PARLEY_SEED", 1);
-  const std::uint64_t end = first + environment_number("PARLEY_RUNS", 200);
+  const std::uint64_t first = number_from_environment("PARLEY_SEED", 1);
+  const std::uint64_t end = first + number_from_environment("PARLEY_RUNS", 200);
   for (std::uint64_t seed = first; seed < end && !::testing::Test::HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format("PARLEY_SEED={}", seed));
     std::mt19937_64 random(seed);

@@ -1,8 +1,7 @@
 // Tests where the writer puts an export's contents, and that it adds everything exactly once.
-#include <cstdlib>
-
 #include "base/hex.h"
 #include "tests/importer/import_scene.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::importer {
 namespace {
@@ -12,8 +11,7 @@ using ::testing::HasSubstr;
 struct Writer : ::testing::Test, ImportScene {};
 
 TEST(WriterWithFaults, EveryMessageArrivesOnceAndInOrder) {
-  const char* const chosen_seed = std::getenv("PARLEY_SEED");
-  const std::uint64_t first_seed = chosen_seed == nullptr ? 1 : std::stoull(chosen_seed);
+  const std::uint64_t first_seed = parley::testing::number_from_environment("PARLEY_SEED", 1);
   for (std::uint64_t seed = first_seed; seed < first_seed + 25 && !HasFailure(); ++seed) {
     SCOPED_TRACE("PARLEY_SEED=" + std::to_string(seed));
     ImportScene scene;

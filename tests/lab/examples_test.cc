@@ -5,12 +5,12 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 
 #include "lab/checkers/promises.h"
 #include "lab/experiment/run.h"
 #include "lab/protocols/registry.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::lab {
 namespace {
@@ -44,11 +44,9 @@ std::vector<bool> outcomes_under(std::string_view protocol, const Schedule& sche
 }
 
 TEST(LabExamples, EveryFileIsEmbeddedAndReadyForLearners) {
-  const char* const root = std::getenv("PARLEY_SOURCE_DIR");
-  ASSERT_NE(root, nullptr);
   std::vector<std::string> files;
   for (const auto& file :
-       std::filesystem::directory_iterator(std::string(root) + "/src/lab/counterexamples")) {
+       std::filesystem::directory_iterator(parley::testing::repository_root() / "src/lab/counterexamples")) {
     files.push_back(file.path().stem());
   }
   std::vector<std::string> names;

@@ -13,7 +13,6 @@
 #include <algorithm>
 #include <charconv>
 #include <csignal>
-#include <cstdlib>
 #include <fstream>
 #include <memory>
 #include <regex>
@@ -24,6 +23,7 @@
 #include "base/ensure.h"
 #include "tests/cli/cli_runner.h"
 #include "tests/process/support/process.h"
+#include "tests/support/test_environment.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {
@@ -50,9 +50,7 @@ class DevRun {
  public:
   DevRun(const TempFolder& folder, const std::string& name, const std::vector<std::string>& flags)
       : log_(folder.path() / name) {
-    const char* const source = std::getenv("PARLEY_SOURCE_DIR");  // NOLINT(concurrency-mt-unsafe): one thread
-    base::ensure(source != nullptr, "ctest sets the path of the source folder");
-    std::vector<std::string> command = {std::string(source) + "/dev", "run", "--data",
+    std::vector<std::string> command = {repository_root() / "dev", "run", "--data",
                                         (folder.path() / "data").string()};
     command.insert(command.end(), flags.begin(), flags.end());
     process_ = std::make_unique<Process>(command, log_);

@@ -8,10 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
-#include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -19,6 +16,8 @@
 #include "tests/cli/cli_runner.h"
 #include "tests/process/support/cluster.h"
 #include "tests/process/support/doc_examples.h"
+#include "tests/support/read_file_or_empty.h"
+#include "tests/support/test_environment.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {
@@ -31,10 +30,9 @@ using ::testing::SizeIs;
 constexpr int kFirstHttpPort = 8080;  // Node 1's HTTP port in the docs.
 
 std::vector<fs::path> doc_pages() {
-  const char* const source = std::getenv("PARLEY_SOURCE_DIR");  // NOLINT(concurrency-mt-unsafe): one thread
-  base::ensure(source != nullptr, "ctest sets the path of the source folder");
-  std::vector<fs::path> doc_pages = {fs::path(source) / "README.md", fs::path(source) / "CONTRIBUTING.md"};
-  for (const auto& entry : fs::recursive_directory_iterator(fs::path(source) / "docs")) {
+  const fs::path root = repository_root();
+  std::vector<fs::path> doc_pages = {root / "README.md", root / "CONTRIBUTING.md"};
+  for (const auto& entry : fs::recursive_directory_iterator(root / "docs")) {
     // The curl command in docs/operate/one-address.md is part of a setup that needs separate machines.
     // tests/operating/soak/manual_soak.py runs it.
     if (entry.path().extension() == ".md" && entry.path().stem() != "one-address") {
@@ -42,12 +40,6 @@ std::vector<fs::path> doc_pages() {
     }
   }
   return doc_pages;
-}
-
-std::string text_of(const fs::path& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  return text.str();
 }
 
 // Replaces the HTTP ports that the docs use (those of `./dev run`) with the ports of `cluster`.
@@ -94,7 +86,7 @@ TEST(DocsSuite, EveryCurlExamplePrintsDocumentedOutput) {
   constexpr int kTries = 3;
   std::ptrdiff_t examples = 0;
   for (const fs::path& path : doc_pages()) {
-    const DocPage page = read_doc_page(text_of(path), "curl");
+    const DocPage page = read_doc_page(read_file_or_empty(path), "curl");
     EXPECT_THAT(page.errors, IsEmpty()) << path;
     if (page.commands.empty()) {
       continue;

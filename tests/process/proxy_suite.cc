@@ -5,11 +5,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <functional>
-#include <sstream>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +16,8 @@
 #include "parley/v1/api.pb.h"
 #include "tests/gateway/http_connection.h"
 #include "tests/process/support/cluster.h"
+#include "tests/support/read_file_or_empty.h"
+#include "tests/support/test_environment.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {
@@ -45,21 +45,9 @@ struct Proxy {
   std::function<std::vector<std::string>(const ProxyEnvironment&, const std::string& block)> start;
 };
 
-std::string text_of(const fs::path& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  return text.str();
-}
-
-fs::path source_folder() {
-  const char* const source = std::getenv("PARLEY_SOURCE_DIR");  // NOLINT(concurrency-mt-unsafe): one thread
-  base::ensure(source != nullptr, "ctest sets the path of the source folder");
-  return source;
-}
-
 // Looks for the program among those that ./dev has unpacked, and then among the installed ones.
 std::string find_program(const std::string& name) {
-  const fs::path unpacked = source_folder() / "build/unpacked";
+  const fs::path unpacked = repository_root() / "build/unpacked";
   for (const fs::path& folder :
        {unpacked / "usr/sbin", unpacked / "usr/bin", fs::path("/usr/sbin"), fs::path("/usr/local/sbin"),
         fs::path("/usr/bin"), fs::path("/usr/local/bin")}) {
@@ -139,7 +127,7 @@ class ProxySuite : public ::testing::TestWithParam<Proxy> {
  protected:
   // Returns the fenced block of docs/operate/reverse-proxy.md whose language tag is the proxy's name.
   static std::string documented_block() {
-    const std::string page = text_of(source_folder() / "docs/operate/reverse-proxy.md");
+    const std::string page = read_file_or_empty(repository_root() / "docs/operate/reverse-proxy.md");
     const std::string fence = "\n```" + GetParam().name + "\n";
     const auto begin = page.find(fence);
     EXPECT_NE(begin, std::string::npos)
@@ -161,7 +149,8 @@ class ProxySuite : public ::testing::TestWithParam<Proxy> {
         replace_first(std::move(block), kDocumentedNodeAddress, base::to_string(cluster_.http_address(1)));
     proxy_.emplace(GetParam().start(environment_, block), folder_.path() / "proxy.log");
     EXPECT_TRUE(wait_until([this] { return send_request("GET", "/healthz", {}).status == 200; }))
-        << text_of(folder_.path() / "proxy.log") << text_of(folder_.path() / "error.log");
+        << read_file_or_empty(folder_.path() / "proxy.log")
+        << read_file_or_empty(folder_.path() / "error.log");
   }
 
   [[nodiscard]] test::Headers browser_headers(const test::Headers& more) const {

@@ -6,13 +6,12 @@
 
 #include <csignal>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 #include <string>
 #include <vector>
 
 #include "tests/process/support/cluster.h"
 #include "tests/process/support/send_workload.h"
+#include "tests/support/read_file_or_empty.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {
@@ -20,12 +19,6 @@ namespace {
 
 using ::testing::HasSubstr;
 using ::testing::Not;
-
-std::string text_of(const std::filesystem::path& file) {
-  std::ostringstream text;
-  text << std::ifstream(file).rdbuf();
-  return text.str();
-}
 
 enum class Ports : std::uint8_t { same_as_node, unused };
 
@@ -56,7 +49,7 @@ class StartUpSuite : public ::testing::Test {
     EXPECT_TRUE(second.wait_for_exit(std::chrono::minutes(1))) << "the second process is still running";
     EXPECT_TRUE(WIFEXITED(second.wait_status())) << second.wait_status();
     EXPECT_EQ(WEXITSTATUS(second.wait_status()), 1);
-    return text_of(file);
+    return read_file_or_empty(file);
   }
 
   Cluster cluster_{3};
@@ -140,8 +133,9 @@ TEST(StartUp, LogsPeerAddressThatIsClientPortOrUnresolvable) {
        {client + " is listed as node 6, but that is a client port",
         http + " is listed as node 7, but that is a client port",
         std::string("nosuch.invalid:7701 is listed as node 8, but the host name cannot be resolved")}) {
-    EXPECT_TRUE(wait_until([&] { return text_of(output).contains(expected_line); })) << expected_line << "\n"
-                                                                                     << text_of(output);
+    EXPECT_TRUE(wait_until([&] { return read_file_or_empty(output).contains(expected_line); }))
+        << expected_line << "\n"
+        << read_file_or_empty(output);
   }
 }
 
@@ -158,12 +152,13 @@ TEST(StartUp, NodeWithoutTerminalOrUnderNohupIgnoresHangup) {
          "--peer", "127.0.0.1:" + std::to_string(free_port()), "--http",
          "127.0.0.1:" + std::to_string(free_port())},
         output);
-    ASSERT_TRUE(wait_until([&] { return text_of(output).contains("ready:"); })) << text_of(output);
+    ASSERT_TRUE(wait_until([&] { return read_file_or_empty(output).contains("ready:"); }))
+        << read_file_or_empty(output);
     node.send_signal(SIGHUP);
     node.send_signal(SIGTERM);
-    ASSERT_TRUE(node.wait_for_exit(std::chrono::minutes(1))) << text_of(output);
+    ASSERT_TRUE(node.wait_for_exit(std::chrono::minutes(1))) << read_file_or_empty(output);
     EXPECT_EQ(node.wait_status(), 0);
-    EXPECT_THAT(text_of(output), HasSubstr("stopping: Terminated"));
+    EXPECT_THAT(read_file_or_empty(output), HasSubstr("stopping: Terminated"));
   }
 }
 
@@ -180,7 +175,7 @@ TEST(StartUp, RefusesSingleNodeFolderWithLargerClusterList) {
                  output);
   EXPECT_TRUE(second.wait_for_exit(std::chrono::minutes(1))) << "the second process is still running";
   EXPECT_EQ(WEXITSTATUS(second.wait_status()), 1);
-  EXPECT_THAT(text_of(output), HasSubstr("belongs to a single-node cluster (node 1)"));
+  EXPECT_THAT(read_file_or_empty(output), HasSubstr("belongs to a single-node cluster (node 1)"));
   single_node.start(1);  // The node still starts with its original --cluster list.
   client->set_token(ann);
   EXPECT_NE(send_text(*client, "ann", "still here"), 0U);

@@ -12,5 +12,3 @@ parley_test(service_test
 parley_test(service_cluster_test
   SOURCES cluster_test.cc
   DEPENDS parley_test_service node_test_cluster SQLiteCpp SQLite::SQLite3)
-set_property(SOURCE mentions_test.cc APPEND PROPERTY COMPILE_DEFINITIONS
-  "PARLEY_MENTION_EXAMPLES=\"${CMAKE_CURRENT_SOURCE_DIR}/mention_examples.json\"")

@@ -11,13 +11,14 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::service {
 namespace {
 
 TEST(MentionsTest, TheSharedExamplesMentionTheListedNames) {
   std::ostringstream json;
-  json << std::ifstream(PARLEY_MENTION_EXAMPLES).rdbuf();
+  json << std::ifstream(parley::testing::repository_root() / "tests/service/mention_examples.json").rdbuf();
   google::protobuf::ListValue examples;
   ASSERT_TRUE(google::protobuf::util::JsonStringToMessage(json.str(), &examples).ok());
   ASSERT_GT(examples.values_size(), 50);

@@ -5,7 +5,6 @@
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <fstream>
 #include <set>
 #include <sstream>
@@ -17,6 +16,7 @@
 #include "seed_count.h"
 #include "sim/scenarios/seed_features.h"
 #include "sim/scenarios/seed_runner.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::sim {
 namespace {
@@ -138,9 +138,7 @@ TEST(Simulation, ResumeSeedSkipsNoUnfinishedSeed) {
 
 // Runs the seeds in seeds.txt, each of which once failed, as regression tests.
 TEST(Simulation, RegressionSeedsPass) {
-  const char* const source = std::getenv("PARLEY_SOURCE_DIR");
-  ASSERT_NE(source, nullptr);
-  std::ifstream file(std::string(source) + "/tests/sim/seeds.txt");
+  std::ifstream file(parley::testing::repository_root() / "tests/sim/seeds.txt");
   ASSERT_TRUE(file);
   for (std::string line; std::getline(file, line);) {
     std::istringstream words(line);
@@ -172,7 +170,7 @@ TEST(Simulation, MinimizesFailureToFewestFaults) {
   EXPECT_FALSE(fails());
 }
 
-class PlantedBugTest : public testing::TestWithParam<PlantedBug> {};
+class PlantedBugTest : public ::testing::TestWithParam<PlantedBug> {};
 
 TEST_P(PlantedBugTest, IsFound) {
   const RunTotals total =
@@ -182,10 +180,10 @@ TEST_P(PlantedBugTest, IsFound) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Bugs, PlantedBugTest,
-                         testing::Values(PlantedBug::lying_disk, PlantedBug::persisted_early,
-                                         PlantedBug::stale_read, PlantedBug::retry_as_new,
-                                         PlantedBug::skip_entry, PlantedBug::deaf_after_restart,
-                                         PlantedBug::endless_queue, PlantedBug::ready_without_files),
+                         ::testing::Values(PlantedBug::lying_disk, PlantedBug::persisted_early,
+                                           PlantedBug::stale_read, PlantedBug::retry_as_new,
+                                           PlantedBug::skip_entry, PlantedBug::deaf_after_restart,
+                                           PlantedBug::endless_queue, PlantedBug::ready_without_files),
                          [](const auto& plant) { return std::string(name(plant.param)); });
 
 }  // namespace

@@ -15,7 +15,7 @@ namespace {
 
 const std::string kPath = "1/state.db";
 
-class SqliteDiskTest : public testing::Test {
+class SqliteDiskTest : public ::testing::Test {
  protected:
   SqliteDiskTest() {
     files_.set_content("1/begun", "");

@@ -3,10 +3,10 @@
 // compared with a simple model.
 #include <gmock/gmock.h>
 
-#include <cstdlib>
 #include <random>
 
 #include "log_model.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::wal {
 namespace {
@@ -20,7 +20,7 @@ class RandomLogRun {
   explicit RandomLogRun(std::uint64_t seed) : random_(seed), disk_(seed + 1) { make_data_folder(disk_); }
 
   void run_steps(int steps) {
-    for (int i = 0; i < steps && !testing::Test::HasFailure(); ++i) {
+    for (int i = 0; i < steps && !::testing::Test::HasFailure(); ++i) {
       if (!opened_) {
         start();
       } else if (one_in(12)) {
@@ -59,7 +59,7 @@ class RandomLogRun {
       return;
     }
     const Model found = content_of(opened_->log, opened_->recovered);
-    ASSERT_THAT(found, testing::AnyOf(acknowledged_, with_pending_step_));
+    ASSERT_THAT(found, ::testing::AnyOf(acknowledged_, with_pending_step_));
     acknowledged_ = found;
     with_pending_step_ = found;
     if (!incarnation_.is_none()) {
@@ -166,10 +166,8 @@ class RandomLogRun {
 
 // PARLEY_WAL_RUNS sets the number of runs, which the soak test raises. PARLEY_WAL_SEED sets the first seed.
 TEST(LogModel, RandomOperationsAndFaultsMatchModel) {
-  const char* const runs_setting = std::getenv("PARLEY_WAL_RUNS");
-  const char* const first_seed = std::getenv("PARLEY_WAL_SEED");
-  const std::uint64_t runs = runs_setting != nullptr ? std::strtoull(runs_setting, nullptr, 10) : 200;
-  const std::uint64_t first = first_seed != nullptr ? std::strtoull(first_seed, nullptr, 10) : 1;
+  const std::uint64_t runs = parley::testing::number_from_environment("PARLEY_WAL_RUNS", 200);
+  const std::uint64_t first = parley::testing::number_from_environment("PARLEY_WAL_SEED", 1);
   int faults = 0;
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));

@@ -1,6 +1,5 @@
 #include "tests/web_push/push_service.h"
 
-#include <cstdlib>
 #include <ctime>
 #include <fstream>
 #include <map>
@@ -8,6 +7,7 @@
 
 #include "base/ensure.h"
 #include "tests/support/read_file_or_empty.h"
+#include "tests/support/test_environment.h"
 #include "tests/support/wait_until.h"
 #include "tls/certificate_authority.h"
 
@@ -25,15 +25,13 @@ std::string origin_in_log(const std::string& log) {
 }  // namespace
 
 PushService::PushService() {
-  const char* const source_folder = std::getenv("PARLEY_SOURCE_DIR");
-  base::ensure(source_folder != nullptr, "PARLEY_SOURCE_DIR names the repository, as it does under CTest");
   const auto ca = tls::CertificateAuthority::create({}, std::time(nullptr)).value();
   ca_pem_ = ca.credential().chain_pem;
   const tls::Credential credential = ca.issue_certificate(base::NodeId(1), {"127.0.0.1"}, std::time(nullptr));
   const std::string pem_file = folder_.path() + "/service.pem";
   std::ofstream(pem_file) << credential.chain_pem << credential.key_pem;
 
-  const std::string script = std::string(source_folder) + "/tests/web_push/push_service.mjs";
+  const std::string script = repository_root() / "tests/web_push/push_service.mjs";
   const std::string log_file = folder_.path() + "/service.log";
   process_ =
       launcher::ChildProcess::start({"node", script, pem_file}, log_file, launcher::ProcessGroup::inherited)

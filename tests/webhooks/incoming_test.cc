@@ -4,9 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-
 #include "tests/support/read_file_or_empty.h"
+#include "tests/support/test_environment.h"
 #include "tests/webhooks/text_helpers.h"
 #include "webhooks/payload_limits.h"
 
@@ -30,8 +29,7 @@ std::string result_of_attachment(const std::string& members) {
 
 // Each payload has the shape that its sender uses. The expected message is in the .txt file beside it.
 TEST(IncomingWebhook, ConvertsThePayloadsOfCommonSenders) {
-  const char* const source = std::getenv("PARLEY_SOURCE_DIR");
-  const std::string folder = std::string(source != nullptr ? source : ".") + "/tests/webhooks/payloads/";
+  const std::string folder = testing::repository_root() / "tests/webhooks/payloads/";
   for (const char* const sender : {"alertmanager", "apprise", "gitea", "grafana", "slack_webhook"}) {
     const std::string path = folder + sender;
     EXPECT_EQ(result_of(testing::read_file_or_empty(path + ".json")) + "\n",

@@ -4,7 +4,6 @@
 #include <md4c.h>
 
 #include <array>
-#include <cstdlib>
 #include <random>
 #include <utility>
 #include <vector>
@@ -12,6 +11,7 @@
 #include "base/text/terminal_escaping.h"
 #include "service/markdown/chat_dialect.h"
 #include "service/markdown/mentions.h"
+#include "tests/support/test_environment.h"
 #include "tests/webhooks/text_helpers.h"
 #include "webhooks/markdown/escaping.h"
 #include "webhooks/markdown/writer.h"
@@ -195,8 +195,7 @@ std::string random_markup(std::mt19937& random) {
 // Checks that escaped text contains no mentions, and no markup that the Markdown parser MD4C can find.
 // Emphasis is not checked, because Parley's rules for it differ from the CommonMark rules that MD4C follows.
 TEST(MarkdownWriter, RandomLiteralTextStaysTheSameText) {
-  const char* const chosen_seed = std::getenv("PARLEY_SEED");
-  const auto seed = chosen_seed != nullptr ? std::stoul(chosen_seed) : 1;
+  const auto seed = parley::testing::number_from_environment("PARLEY_SEED", 1);
   std::mt19937 random(seed);
   for (int run = 0; run < 10'000; ++run) {
     const std::string text = random_markup(random);

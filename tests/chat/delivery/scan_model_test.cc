@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <map>
 #include <random>
 #include <set>
@@ -14,9 +13,12 @@
 #include <vector>
 
 #include "tests/chat/delivery/delivery_setup.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::chat {
 namespace {
+
+using parley::testing::number_from_environment;
 
 class ScanModel {
  public:
@@ -360,12 +362,8 @@ class ScanModel {
 
 // PARLEY_SEED sets the first seed, and PARLEY_RUNS the number of seeds.
 TEST(DeliveryScanModel, ScansOfEverySizeMatchTheModel) {
-  const auto setting = [](const char* name, std::uint64_t fallback) -> std::uint64_t {
-    const char* const text = std::getenv(name);
-    return text != nullptr ? std::stoull(text) : fallback;
-  };
-  const std::uint64_t first_seed = setting("PARLEY_SEED", 1);
-  const std::uint64_t runs = setting("PARLEY_RUNS", 9);
+  const std::uint64_t first_seed = number_from_environment("PARLEY_SEED", 1);
+  const std::uint64_t runs = number_from_environment("PARLEY_RUNS", 9);
   // The seeds take turns with these three sets of limits. The second set makes the state machine defer the
   // activity items for @all, and the third makes it defer almost all activity items.
   constexpr std::array kLimits = {FormatLimits(), FormatLimits{.max_members_notified_at_once = 1},

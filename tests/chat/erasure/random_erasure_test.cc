@@ -3,16 +3,18 @@
 #include <SQLiteCpp/Database.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <random>
 #include <set>
 #include <sstream>
 
 #include "tests/chat/chat_harness.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::chat {
 namespace {
+
+using parley::testing::number_from_environment;
 
 // Each of these clauses selects rows that must not exist once all Sweeps have finished.
 constexpr const char* kInconsistentRows[] = {
@@ -272,12 +274,9 @@ class RandomErasure {
 };
 
 TEST(ErasureModel, ErasesExactlyTheSelectedContentWithinTheRowBudget) {
-  const auto setting = [](const char* name, std::uint64_t fallback) -> std::uint64_t {
-    const char* const value = std::getenv(name);
-    return value != nullptr ? std::stoull(value) : fallback;
-  };
-  const std::uint64_t first = setting("PARLEY_SEED", 1);
-  for (std::uint64_t seed = first; seed < first + setting("PARLEY_RUNS", 4) && !HasFailure(); ++seed) {
+  const std::uint64_t first = number_from_environment("PARLEY_SEED", 1);
+  for (std::uint64_t seed = first; seed < first + number_from_environment("PARLEY_RUNS", 4) && !HasFailure();
+       ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     RandomErasure(seed).run();
   }

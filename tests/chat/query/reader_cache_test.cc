@@ -4,7 +4,6 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <memory>
 #include <string>
 #include <utility>
@@ -15,10 +14,12 @@
 #include "tests/chat/chat_harness.h"
 #include "tests/chat/random_workload.h"
 #include "tests/chat/statement_tracer.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::chat {
 namespace {
 
+using parley::testing::number_from_environment;
 using testing::ChatHarness;
 using testing::RandomWorkload;
 using testing::StatementTracer;
@@ -215,15 +216,10 @@ class CacheModel {
   CachingReader idle_reader_{harness_};
 };
 
-std::uint64_t cache_test_setting(const char* name, std::uint64_t fallback) {
-  const char* const text = std::getenv(name);
-  return text != nullptr ? std::stoull(text) : fallback;
-}
-
 // PARLEY_SEED sets the first seed, and PARLEY_RUNS the number of seeds.
 TEST(ReaderCache, CachedListsMatchSqliteAfterRandomCommands) {
-  const std::uint64_t first = cache_test_setting("PARLEY_SEED", 1);
-  for (std::uint64_t seed = first; seed < first + cache_test_setting("PARLEY_RUNS", 6); ++seed) {
+  const std::uint64_t first = number_from_environment("PARLEY_SEED", 1);
+  for (std::uint64_t seed = first; seed < first + number_from_environment("PARLEY_RUNS", 6); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     CacheModel model(seed);
     for (int step = 0; step < 500; ++step) {

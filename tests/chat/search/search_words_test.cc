@@ -13,12 +13,13 @@
 
 #include "chat/model/text_normalization.h"
 #include "chat/search/word_forms.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::chat {
 namespace {
 
 TEST(SearchWords, MatchTheExamplesSharedWithTheWebApp) {
-  std::ifstream examples(PARLEY_SEARCH_WORDS);
+  std::ifstream examples(parley::testing::repository_root() / "tests/chat/search_words.tsv");
   int count = 0;
   for (std::string line; std::getline(examples, line);) {
     if (const std::size_t tab = line.find('\t'); tab != std::string::npos) {
@@ -30,7 +31,7 @@ TEST(SearchWords, MatchTheExamplesSharedWithTheWebApp) {
 }
 
 TEST(WordForms, MatchTheExamplesSharedWithTheWebApp) {
-  std::ifstream examples(std::filesystem::path(PARLEY_SEARCH_WORDS).replace_filename("search_forms.tsv"));
+  std::ifstream examples(parley::testing::repository_root() / "tests/chat/search_forms.tsv");
   int count = 0;
   for (std::string line; std::getline(examples, line);) {
     std::istringstream columns(line);

@@ -5,7 +5,6 @@
 #include <spdlog/sinks/ringbuffer_sink.h>
 #include <spdlog/spdlog.h>
 
-#include <cstdlib>
 #include <memory>
 #include <optional>
 #include <tuple>
@@ -14,11 +13,13 @@
 #include "operations/file_store/file_mover.h"
 #include "operations/file_store/store_check.h"
 #include "tests/operations/file_store/simulated_files.h"
+#include "tests/support/test_environment.h"
 
 namespace parley::operations {
 namespace {
 
 using node::FilePhase;
+using parley::testing::number_from_environment;
 
 // Acts as a node of the simulated cluster: it uploads and deletes files, and runs the scrubber and the
 // leader's FileMover.
@@ -157,22 +158,17 @@ void expect_both_moves_finish(FileWorkload& workload) {
   EXPECT_EQ(workload.settle(), "");
   EXPECT_EQ(cluster.record().phase, FilePhase::in_store);
   EXPECT_EQ(cluster.disk.size(), 0U);
-  EXPECT_THAT(workload.chunks_in_store(), testing::ElementsAreArray(chunks));
+  EXPECT_THAT(workload.chunks_in_store(), ::testing::ElementsAreArray(chunks));
   cluster.place = FilePlace::nodes;
   EXPECT_EQ(workload.settle(), "");
   EXPECT_EQ(cluster.record().phase, FilePhase::on_nodes);
   EXPECT_EQ(cluster.disk.size(), chunks.size());
-  EXPECT_THAT(workload.chunks_in_store(), testing::IsEmpty());
-}
-
-std::uint64_t number_in_variable(const char* name, std::uint64_t fallback) {
-  const char* const text = std::getenv(name);
-  return text == nullptr ? fallback : std::stoull(text);
+  EXPECT_THAT(workload.chunks_in_store(), ::testing::IsEmpty());
 }
 
 TEST(FileMoveSimulation, NoChunkIsLostAndEveryMoveFinishes) {
-  const std::uint64_t first = number_in_variable("PARLEY_SEED", 1);
-  const std::uint64_t runs = number_in_variable("PARLEY_RUNS", 250);
+  const std::uint64_t first = number_from_environment("PARLEY_SEED", 1);
+  const std::uint64_t runs = number_from_environment("PARLEY_RUNS", 250);
   std::uint64_t late_deletes = 0;
   std::uint64_t moves_back = 0;
   for (std::uint64_t seed = first; seed < first + runs && !HasFailure(); ++seed) {
@@ -190,7 +186,7 @@ TEST(FileMoveSimulation, NoChunkIsLostAndEveryMoveFinishes) {
   }
 }
 
-class FileMove : public testing::Test, public FileWorkload {
+class FileMove : public ::testing::Test, public FileWorkload {
  protected:
   FileMove() {
     for (std::size_t content = 0; content < 6; ++content) {
@@ -220,7 +216,7 @@ TEST_F(FileMove, BeginsOnlyWhenEveryMemberAsksForItAndCanUseTheStore) {
     cluster.other_members[base::NodeId(2)] = other;
     EXPECT_EQ(settle(),
               other && other->place == FilePlace::store ? "node 2 cannot use the store: no access" : "");
-    EXPECT_THAT(cluster.writes_by_phase, testing::IsEmpty());
+    EXPECT_THAT(cluster.writes_by_phase, ::testing::IsEmpty());
   }
 }
 
@@ -240,8 +236,8 @@ TEST_F(FileMove, LogsAChangedProblemAtMostOnceAMinute) {
   fail_at(60, "wrong bucket");
   fail_at(200, "wrong bucket");
   spdlog::set_default_logger(usual_logger);
-  EXPECT_THAT(log->last_formatted(),
-              testing::ElementsAre(testing::HasSubstr("wrong key"), testing::HasSubstr("wrong bucket")));
+  EXPECT_THAT(log->last_formatted(), ::testing::ElementsAre(::testing::HasSubstr("wrong key"),
+                                                            ::testing::HasSubstr("wrong bucket")));
 }
 
 TEST_F(FileMove, NextLeaderContinuesAtTheCursor) {
@@ -264,7 +260,7 @@ TEST_F(FileMove, NodeThatAMoveBackOvertakesKeepsItsBlobs) {
   const base::BlobHash hash = cluster.files[upload(9, false)].blob.hash;
   const auto view = cluster.read_view(node::ReadMode::linearizable);
   const std::vector<base::ReferencedBlob> chunks{{hash, SimulatedFiles::kChunkBytes, true}};
-  EXPECT_THAT(secure_chunks(cluster, overtaken_opener(), *view, chunks), testing::IsEmpty());
+  EXPECT_THAT(secure_chunks(cluster, overtaken_opener(), *view, chunks), ::testing::IsEmpty());
 }
 
 TEST_F(FileMove, NewMoveDistrustsTheObjectsOfAnEarlierOne) {
@@ -327,7 +323,7 @@ TEST_F(FileMove, RecoveredClusterOnlyReadsTheObjectsOfTheOriginal) {
   settle();
   EXPECT_EQ(cluster.disk.size(), 6U);
   EXPECT_EQ(chunks_in_store().size(), 6U);
-  EXPECT_THAT(cluster.objects, testing::IsSupersetOf(original));
+  EXPECT_THAT(cluster.objects, ::testing::IsSupersetOf(original));
 }
 
 TEST_F(FileMove, RecoveredClusterCopiesItsFilesToTheNodes) {
@@ -338,7 +334,7 @@ TEST_F(FileMove, RecoveredClusterCopiesItsFilesToTheNodes) {
   cluster.place = FilePlace::nodes;
   EXPECT_EQ(settle(), "");
   EXPECT_EQ(cluster.disk.size(), 6U);
-  EXPECT_THAT(cluster.record().inherited_folders, testing::IsEmpty());
+  EXPECT_THAT(cluster.record().inherited_folders, ::testing::IsEmpty());
   EXPECT_EQ(cluster.objects, original);
 }
 
@@ -348,10 +344,10 @@ TEST_F(FileMove, RecoveredClusterThatCannotFindItsFilesFinishesNoMove) {
   cluster.become_new_cluster();
   cluster.is_rehearsal = false;
   cluster.objects.clear();  // The operator has configured another S3 bucket.
-  EXPECT_THAT(settle(), testing::HasSubstr("no node has a good copy of file"));
+  EXPECT_THAT(settle(), ::testing::HasSubstr("no node has a good copy of file"));
   EXPECT_EQ(cluster.record().phase, FilePhase::copying_out);
   cluster.place = FilePlace::nodes;
-  EXPECT_THAT(settle(), testing::HasSubstr("node 1 lacks 6 chunks"));
+  EXPECT_THAT(settle(), ::testing::HasSubstr("node 1 lacks 6 chunks"));
   EXPECT_EQ(cluster.record().inherited_folders.size(), 1U);
 }
 
@@ -375,7 +371,7 @@ TEST_F(FileMove, DamagedObjectKeepsTheStoreFromBeingEmptiedUntilItIsRepaired) {
   const auto original = cluster.objects;
   cluster.objects.begin()->second = "damaged";
   cluster.place = FilePlace::nodes;
-  EXPECT_THAT(settle(), testing::HasSubstr("node 1 lacks 1 chunk,"));
+  EXPECT_THAT(settle(), ::testing::HasSubstr("node 1 lacks 1 chunk,"));
   EXPECT_EQ(chunks_in_store().size(), 6U);
   cluster.objects = original;
   EXPECT_EQ(settle(), "");
@@ -388,7 +384,7 @@ TEST_F(FileMove, ObjectsOfOthersAreNeverDeleted) {
   settle();
   cluster.place = FilePlace::nodes;
   settle();
-  EXPECT_THAT(chunks_in_store(), testing::ElementsAre("a", "b"));
+  EXPECT_THAT(chunks_in_store(), ::testing::ElementsAre("a", "b"));
 }
 
 TEST_F(FileMove, CheckFindsMissingAndTruncatedObjects) {
@@ -463,14 +459,14 @@ TEST(ForkedCluster, KeepsTheFilesOfTheOtherHistoryUntilTheOperatorDeletesTheClai
   original.run_for(ForkGuard::kClaimInterval.count());
   rolled_back.stay_busy();
   rolled_back.run_sweep();
-  EXPECT_THAT(rolled_back.chunks_in_store(), testing::ElementsAre("chunk 0", "chunk 1"));
+  EXPECT_THAT(rolled_back.chunks_in_store(), ::testing::ElementsAre("chunk 0", "chunk 1"));
   EXPECT_TRUE(rolled_back.reports_fork());
   EXPECT_TRUE(rolled_back.cluster.files[rolled_back.upload(2)].is_stored);
 
   rolled_back.delete_claims();
   rolled_back.run_for(History::kShortly);
   EXPECT_FALSE(rolled_back.reports_fork());
-  EXPECT_THAT(rolled_back.chunks_in_store(), testing::ElementsAre("chunk 0", "chunk 2"));
+  EXPECT_THAT(rolled_back.chunks_in_store(), ::testing::ElementsAre("chunk 0", "chunk 2"));
 }
 
 TEST(ForkedCluster, OriginalNoticesAVeryOldCopy) {
@@ -481,7 +477,7 @@ TEST(ForkedCluster, OriginalNoticesAVeryOldCopy) {
   copy.run_for(5);
   original.run_sweep();
   EXPECT_TRUE(original.reports_fork());
-  EXPECT_THAT(original.chunks_in_store(), testing::ElementsAre("chunk 0", "chunk 1"));
+  EXPECT_THAT(original.chunks_in_store(), ::testing::ElementsAre("chunk 0", "chunk 1"));
 }
 
 TEST(ForkedCluster, IdleOriginalStopsTheMoveBackOfACopyEvenAfterTheClaimsAreDeleted) {
@@ -496,7 +492,7 @@ TEST(ForkedCluster, IdleOriginalStopsTheMoveBackOfACopyEvenAfterTheClaimsAreDele
     EXPECT_EQ(copy.cluster.record().phase, FilePhase::emptying);
     EXPECT_TRUE(copy.reports_fork());
     EXPECT_TRUE(original.reports_fork());
-    EXPECT_THAT(original.chunks_in_store(), testing::ElementsAre("chunk 0"));
+    EXPECT_THAT(original.chunks_in_store(), ::testing::ElementsAre("chunk 0"));
     copy.delete_claims();
   }
 }
@@ -509,7 +505,7 @@ TEST(ForkedCluster, ClaimThatAppearsJustBeforeTheDeletionStopsIt) {
   copy.run_for(ForkGuard::kResponseTime.count());
   original.run_for(ForkGuard::kClaimInterval.count());
   copy.run_for(History::kShortly);
-  EXPECT_THAT(original.chunks_in_store(), testing::ElementsAre("chunk 0"));
+  EXPECT_THAT(original.chunks_in_store(), ::testing::ElementsAre("chunk 0"));
 }
 
 TEST(ForkedCluster, SettingTheClockDoesNotShortenTheWaitBeforeADeletion) {
@@ -524,7 +520,7 @@ TEST(ForkedCluster, SettingTheClockDoesNotShortenTheWaitBeforeADeletion) {
     original.run_for(ForkGuard::kClaimInterval.count());
     copy.run_for(History::kShortly);
     EXPECT_TRUE(copy.reports_fork());
-    EXPECT_THAT(original.chunks_in_store(), testing::ElementsAre("chunk 0"));
+    EXPECT_THAT(original.chunks_in_store(), ::testing::ElementsAre("chunk 0"));
   }
 }
 
@@ -562,7 +558,7 @@ TEST(Claims, DelayedWriteOfAnOwnClaimIsNoFork) {
   history.run_sweep();
   EXPECT_FALSE(history.reports_fork());
   EXPECT_EQ(history.claims().size(), 1U);
-  EXPECT_THAT(history.chunks_in_store(), testing::IsEmpty());
+  EXPECT_THAT(history.chunks_in_store(), ::testing::IsEmpty());
 }
 
 TEST(Claims, IdleClusterWritesNothingToTheLog) {

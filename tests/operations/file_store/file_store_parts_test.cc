@@ -15,7 +15,7 @@
 namespace parley::operations {
 namespace {
 
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 
 TEST(ChunkCache, IsEmptiedRegularlyAndFillsAgain) {
   const test::TestFolder folder;
@@ -57,7 +57,7 @@ TEST(ChunkCache, NeverReturnsBytesThatDifferFromTheHash) {
   EXPECT_FALSE(cache.contains(hash));
 }
 
-class StoreConnectionTest : public testing::Test {
+class StoreConnectionTest : public ::testing::Test {
  protected:
   StoreConnectionTest() { std::ofstream(credentials_) << "id:secret\n"; }
 
