@@ -31,7 +31,7 @@ const folderOrder = [
   'ui/messages',
   'ui/composer',
   'ui/threads',
-  'ui/login',
+  'ui/login_methods',
   'ui/account',
   'ui/admin',
   'ui/cluster',

@@ -7,8 +7,8 @@ import { useView } from './state/view_state';
 const AccountLinkDialog = lazyComponent(
   async () => (await import('./account/account_link')).AccountLinkDialog,
 );
-const DeviceLogin = lazyComponent(async () => (await import('./login/device_login')).DeviceLogin);
-const FactorPrompt = lazyComponent(async () => (await import('./login/add_factor')).FactorPrompt);
+const DeviceLogin = lazyComponent(async () => (await import('./login_methods/device_login')).DeviceLogin);
+const FactorPrompt = lazyComponent(async () => (await import('./login_methods/add_factor')).FactorPrompt);
 const Settings = lazyComponent(async () => (await import('./account/settings_dialog')).SettingsDialog);
 const ProfileDialog = lazyComponent(async () => (await import('./account/profile_form')).ProfileDialog);
 const ProfileCard = lazyComponent(async () => (await import('./account/profile_card')).ProfileCard);

@@ -4,7 +4,7 @@ import type { ChatInfo, Link } from '../../model/contract/accounts';
 import type { Outcome } from '../../model/contract/common';
 import { Dialog } from '../controls/dialog';
 import { ErrorNotice, FormLink } from '../controls/form_controls';
-import { SsoButton } from '../login/sso_button';
+import { SsoButton } from '../login_methods/sso_button';
 import { useQuery } from '../state/query_hooks';
 import type { AccountLink } from '../state/routes';
 import { useView } from '../state/view_state';

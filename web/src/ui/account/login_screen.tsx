@@ -5,7 +5,7 @@ import type { ChatInfo } from '../../model/contract/accounts';
 import type { PendingLogin } from '../../model/contract/logins';
 import { FormLink } from '../controls/form_controls';
 import { Logo } from '../controls/icons';
-import { SsoButton } from '../login/sso_button';
+import { SsoButton } from '../login_methods/sso_button';
 import { lazyComponent } from '../state/on_demand';
 import { useQuery } from '../state/query_hooks';
 import type { AccountLink } from '../state/routes';
@@ -14,7 +14,7 @@ import { kFirstAccountIntro, useFirstSetup, Welcome } from './first_visitor';
 import { kRegistrationHints, LoginForm, SsoOnly, type Credentials, type FormProps } from './login_form';
 
 const AccountLinkForm = lazyComponent(async () => (await import('./account_link')).AccountLinkForm);
-const SecondStep = lazyComponent(async () => (await import('../login/second_step')).SecondStep);
+const SecondStep = lazyComponent(async () => (await import('../login_methods/second_step')).SecondStep);
 
 // Illustrates what "sent" means: three of five nodes have stored the message.
 function QuorumFigure() {

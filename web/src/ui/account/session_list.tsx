@@ -2,7 +2,7 @@
 import type { Person } from '../../model/contract/common';
 import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { Entry, PagedList } from '../controls/paged_list';
-import { useRecentLogin, useResumed } from '../login/recent_login';
+import { useRecentLogin, useResumed } from '../login_methods/recent_login';
 import { useAction } from '../state/query_hooks';
 import { useView } from '../state/view_state';
 import { dayNumber, dateTimeLabel } from '../text/time_format';

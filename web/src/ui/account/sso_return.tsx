@@ -6,8 +6,8 @@ import type { Logins, NameRequest, SsoRequest, SsoResult } from '../../model/con
 import { ActionForm } from '../controls/action_form';
 import { ErrorNotice } from '../controls/form_controls';
 import { Field } from '../controls/text_field';
-import { resume } from '../login/recent_login';
-import { WithLogins } from '../login/with_logins';
+import { resume } from '../login_methods/recent_login';
+import { WithLogins } from '../login_methods/with_logins';
 import { appUrl } from '../state/routes';
 import { useView, type View } from '../state/view_state';
 import { kNameRule, nameProblem, normalizeName } from './account_validation';

@@ -10,7 +10,7 @@ import { ConfirmButton } from '../controls/confirm_button';
 import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
 import { Loaded } from '../controls/loaded';
 import { Field } from '../controls/text_field';
-import { WithLogins } from '../login/with_logins';
+import { WithLogins } from '../login_methods/with_logins';
 import { useAction, useQuery } from '../state/query_hooks';
 import { useView } from '../state/view_state';
 
