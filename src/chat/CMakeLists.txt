@@ -14,7 +14,7 @@ parley_library(parley_chat
     apply/apply_edits_reactions_pins.cc apply/apply_file_deletion.cc apply/apply_groups.cc apply/apply_messages.cc
     apply/apply_preferences.cc apply/apply_rooms.cc apply/apply_sweep.cc apply/apply_threads.cc
     apply/apply_uploads.cc apply/command_executor.cc apply/emit_events.cc apply/file_name_list.cc
-    apply/addressee_change.cc apply/sweep_tasks.cc apply/thread_followers.cc
+    apply/addressee_change.cc apply/request_deduplication.cc apply/sweep_tasks.cc apply/thread_followers.cc
     commands/command.cc commands/command_codec.cc commands/command_validator.cc commands/request_digest.cc
     integrity/row_hash_scan.cc integrity/state_hasher.cc integrity/state_inspection.cc
     model/access_types.cc model/command_result.cc model/errors.cc model/glob.cc

@@ -33,20 +33,15 @@ class CommandExecutor {
   [[nodiscard]] std::vector<SharedEvent> take_events() { return std::move(events_); }
 
  private:
-  // Stored results and helpers for all commands (chat/apply/command_executor.cc).
+  // Helpers for all commands (chat/apply/command_executor.cc).
   [[nodiscard]] CommandResult execute(const Command& command);
-  [[nodiscard]] CommandResult execute_once(const RequestKey& key, const Command& command);
   // Executes the command if the principal is authorized, may run the command, and is within its rate limit.
   [[nodiscard]] CommandResult execute_as(const Principal& principal, const Command& command);
-  [[nodiscard]] Verdict check_request_id_window(const base::RequestId& id) const;
   // Whether the principal has an unexpired session, or is an enabled bot with one of its tokens.
   [[nodiscard]] bool is_authorized(const Principal& principal);
   [[nodiscard]] bool has_session(const Principal& principal);
   [[nodiscard]] CommandResult refuse(Verdict verdict) const;
   [[nodiscard]] CommandResult done(AccountId account) const;
-  void store_result(const RequestKey& key, const Command& command, const CommandResult& result);
-  void forget_excess_results();
-  void forget_result(const StoredResultTable::Key& key);
   [[nodiscard]] std::int64_t now_ms() const { return store_.state_row.timestamp.cluster_time_ms; }
   [[nodiscard]] std::int64_t wall_unix_ms() const { return store_.state_row.timestamp.wall_unix_ms; }
   [[nodiscard]] bool has_format(StateFormat format) const { return store_.format >= format; }
@@ -54,6 +49,13 @@ class CommandExecutor {
   [[nodiscard]] static AccountId actor_of(const auto& command) {
     return command.principal.value_or(Principal{}).account;
   }
+
+  // Retries and stored results (chat/apply/request_deduplication.cc).
+  [[nodiscard]] CommandResult execute_once(const RequestKey& key, const Command& command);
+  [[nodiscard]] Verdict check_request_id_window(const base::RequestId& id) const;
+  void store_result(const RequestKey& key, const Command& command, const CommandResult& result);
+  void forget_excess_results();
+  void forget_result(const StoredResultTable::Key& key);
 
   // Events (chat/apply/emit_events.cc).
   //
