@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "base/text/shell_quoting.h"
 #include "cli/bench/bench_fixture.h"
 #include "cli/bench/bench_report.h"
 #include "cli/bench/measurement.h"
@@ -55,13 +54,7 @@ void report_leftover_accounts(const CliContext& context, const std::vector<load:
   for (const load::LeftoverAccount& account : leftover) {
     names += fmt::format("{}{} (password {})", names.empty() ? "" : ", ", account.name, account.password);
   }
-  const auto trust = context.client_options().tls;
-  const std::string servers = fmt::to_string(fmt::join(context.servers(), ","));
-  const std::string program =
-      fmt::format("parley --profile bench --servers {}{}", base::quote_for_shell_if_needed(servers),
-                  !trust                           ? ""
-                  : trust->authorities_pem.empty() ? " --tls"
-                                                   : " --authority authority.crt");
+  const std::string program = context.command_prefix_for_new_profile("bench");
   const base::Error error =
       base::refused(base::Code::unavailable, "ACCOUNTS_LEFT",
                     fmt::format("these accounts could not be deleted: {}; to delete each one, run: {} login "

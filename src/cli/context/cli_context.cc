@@ -74,6 +74,23 @@ base::Result<LoadedProfile> load_profile(const std::string& name) {
   return LoadedProfile{std::move(store), *std::move(profile)};
 }
 
+std::string format_command_prefix(const Settings& settings) {
+  std::string prefix = "parley";
+  if (settings.profile != Settings().profile) {
+    prefix += " --profile " + settings.profile;
+  }
+  if (!settings.servers.empty()) {
+    prefix +=
+        " --servers " + base::quote_for_shell_if_needed(fmt::to_string(fmt::join(settings.servers, ",")));
+  }
+  if (!settings.ca_file.empty()) {
+    prefix += " --authority " + base::quote_for_shell_if_needed(settings.ca_file);
+  } else if (settings.tls.has_value()) {
+    prefix += *settings.tls ? " --tls" : " --tls=false";
+  }
+  return prefix;
+}
+
 }  // namespace
 
 base::Result<CliContext> CliContext::open(Settings settings, ProfileUse use) {
@@ -132,21 +149,18 @@ client::Client& CliContext::client() {
   return *client_;
 }
 
-std::string CliContext::command_prefix() const {
-  std::string prefix = "parley";
-  if (settings_.profile != Settings().profile) {
-    prefix += " --profile " + settings_.profile;
+std::string CliContext::command_prefix() const { return format_command_prefix(settings_); }
+
+std::string CliContext::command_prefix_for_new_profile(const std::string& name) const {
+  Settings settings{.servers = servers(), .profile = name, .ca_file = settings_.ca_file};
+  if (tls_) {
+    settings.tls = true;
+    if (settings.ca_file.empty() && !tls_->authorities_pem.empty()) {
+      // A profile stores the CA's certificate but not the file's path, so suggest the file's usual name.
+      settings.ca_file = "authority.crt";
+    }
   }
-  if (!settings_.servers.empty()) {
-    prefix +=
-        " --servers " + base::quote_for_shell_if_needed(fmt::to_string(fmt::join(settings_.servers, ",")));
-  }
-  if (!settings_.ca_file.empty()) {
-    prefix += " --authority " + base::quote_for_shell_if_needed(settings_.ca_file);
-  } else if (settings_.tls.has_value()) {
-    prefix += *settings_.tls ? " --tls" : " --tls=false";
-  }
-  return prefix;
+  return format_command_prefix(settings);
 }
 
 void CliContext::allow_slow_attempts() {
