@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/threads/interruptible_sleep.h"
 #include "node/util/thread_name.h"
 
 namespace parley::node {
@@ -38,10 +39,9 @@ void FreeSpaceMonitor::stop() {
 
 void FreeSpaceMonitor::run(const std::stop_token& stop) {
   set_thread_name("free-space");
-  std::unique_lock lock(mutex_);
   while (!stop.stop_requested()) {
     poll();
-    stopped_.wait_for(lock, stop, kFreeSpacePollInterval, [] { return false; });
+    base::sleep_unless_stopped(kFreeSpacePollInterval, stop);
   }
 }
 

@@ -3,10 +3,8 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -60,8 +58,6 @@ class FreeSpaceMonitor {
   Disk state_disk_;
   Disk log_disk_;
   SpaceLevel reported_level_ = SpaceLevel::ample;
-  std::mutex mutex_;  // Needed only for waiting on `stopped_`.
-  std::condition_variable_any stopped_;
   std::jthread thread_;
 };
 
