@@ -1,5 +1,5 @@
-# parley_proto: the messages of every .proto here. parley_proto_grpc: the services on top.
-# They are apart, with include folders of their own, so that a layer that knows messages cannot reach gRPC by accident.
+# Generates two libraries from the .proto files: parley_proto has the messages, and parley_proto_grpc has the gRPC stubs.
+# Each library has its own include folder, so a layer that links only the messages cannot include the stubs by accident.
 file(GLOB_RECURSE protos CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.proto)
 set(message_dir ${CMAKE_CURRENT_BINARY_DIR}/messages)
 set(grpc_dir ${CMAKE_CURRENT_BINARY_DIR}/grpc)
@@ -35,7 +35,7 @@ foreach(proto IN LISTS protos)
   endif()
 endforeach()
 
-# What clang-tidy needs before it can look at a file that includes it.
+# The linter builds this target first, because clang-tidy cannot check a file whose generated headers are missing.
 add_custom_target(parley_generated_headers DEPENDS ${message_headers} ${grpc_headers})
 
 add_library(parley_proto STATIC ${message_sources} ${message_headers})
@@ -46,9 +46,9 @@ add_library(parley_proto_grpc STATIC ${grpc_sources})
 target_include_directories(parley_proto_grpc SYSTEM PUBLIC ${grpc_dir})
 target_link_libraries(parley_proto_grpc PUBLIC parley_proto gRPC::grpc++)
 
-# Generated code is large: optimised where people run it, otherwise as quick to compile as can be.
+# The generated code is large and slow to compile, so only the release build optimizes it.
 foreach(target parley_proto parley_proto_grpc)
-  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)  # every .pb.cc has the same names
+  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)  # The generated files define the same static names.
   target_compile_options(${target} PRIVATE -w)
   if(NOT CMAKE_CXX_FLAGS_PARLEY MATCHES "-O2")
     target_compile_options(${target} PRIVATE -O0 -g0)

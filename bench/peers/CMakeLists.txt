@@ -11,10 +11,9 @@ target_include_directories(peers_etcd_proto SYSTEM PUBLIC ${generated_dir})
 target_link_libraries(peers_etcd_proto PUBLIC protobuf::libprotobuf)
 target_compile_options(peers_etcd_proto PRIVATE -w)
 set_target_properties(peers_etcd_proto PROPERTIES UNITY_BUILD OFF)
-# clang-tidy needs the generated headers. The call is deferred because proto/, which defines the target
-# parley_generated_headers, is added later.
+# clang-tidy needs the generated headers, so add them to parley_generated_headers, which the linter builds first.
 add_custom_target(peers_generated_headers DEPENDS ${generated})
-cmake_language(DEFER DIRECTORY ${PROJECT_SOURCE_DIR} CALL add_dependencies parley_generated_headers peers_generated_headers)
+add_dependencies(parley_generated_headers peers_generated_headers)
 
 parley_program(peer_load
   SOURCES main.cc closed_loop.cc workload.cc grpc_connection.cc lean_grpc_target.cc stock_grpc_target.cc

@@ -72,8 +72,9 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "The nodes belong to different clusters. Run parley cluster doctor for details."}
-      # Every node reports the cluster's last backup. A node that is cut off reports an outdated one, so the youngest
-      # age counts. A restored cluster makes no backups and orders no certificates until the restore is confirmed.
+      # Every node reports the cluster's last backup. A node that is cut off reports an outdated one, so the rule uses
+      # the newest backup that any node reports. A restored cluster makes no backups and orders no certificates until
+      # the restore is confirmed.
       - alert: ParleyBackupIsOld
         expr: >
           min(time() - parley_backup_last_success_timestamp_seconds and parley_backup_interval_seconds > 0
@@ -117,7 +118,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "The rotation of the cluster's CA has not finished. Run parley cluster doctor to see which node it waits for."}
-      # Only the leader delivers. The other nodes report 0, and the counter of an earlier leader keeps its value.
+      # Only the leader sends pushes and calls hooks. The other nodes report a waiting time of 0, so the first rule takes
+      # the maximum. A former leader keeps its count of dropped deliveries, so the second rule sums over all nodes.
       - alert: ParleyDeliveriesAreLate
         expr: max(parley_delivery_oldest_queued_seconds) > 900
         for: 5m

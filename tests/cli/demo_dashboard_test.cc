@@ -18,7 +18,7 @@ using std::chrono::milliseconds;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-TEST(StripChart, BarsAreEighthsAndZeroIsBlank) {
+TEST(StripChart, BarsGrowInEighthsOfARowAndZeroIsBlank) {
   EXPECT_THAT(draw_bars({0, 1, 4, 8, 9}, 8, 1), ElementsAre(" ▁▄██"));
   EXPECT_THAT(draw_bars({0, 1, 8, 9, 16}, 16, 2), ElementsAre("   ▁█", " ▁███"));
   EXPECT_THAT(draw_bars({1}, 1'000, 1), ElementsAre("▁")) << "a nonzero value is visible";

@@ -18,5 +18,5 @@ parley_test(gateway_frame_buffer_test SOURCES shared_frame_buffer_test.cc DEPEND
 # UBSan opens a pipe to check an object's dynamic type, and reports a false error if no file descriptor is
 # free. So the test that exhausts the descriptors runs only in builds without sanitizers.
 if(NOT PARLEY_SANITIZER STREQUAL "")
-  set_property(TEST gateway_test APPEND PROPERTY ENVIRONMENT "GTEST_FILTER=-Limits.GoesOnAfterFilesHaveRunOut")
+  set_property(TEST gateway_test APPEND PROPERTY ENVIRONMENT "GTEST_FILTER=-Limits.RecoversAfterFileDescriptorsRunOut")
 endif()

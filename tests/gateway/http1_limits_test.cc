@@ -387,7 +387,7 @@ std::chrono::microseconds used_cpu_time() {
 
 // Without a free file descriptor, accept() fails. The gateway must wait without spinning, and accept the
 // connection once descriptors are available again.
-TEST_F(Limits, GoesOnAfterFilesHaveRunOut) {
+TEST_F(Limits, RecoversAfterFileDescriptorsRunOut) {
   auto accepted = connect();
   EXPECT_EQ(accepted.round_trip("GET", "/healthz").status, 200);
   const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);

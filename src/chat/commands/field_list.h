@@ -2,9 +2,11 @@
 //
 //   using Fields = FieldList<Field<1, &LogOut::request>, Field<2, &LogOut::principal>, ...>;
 //
-// The general codec, the validation and, for most commands, the request digest iterate over these lists, in
-// the order of the numbers (chat/commands/for_each_field.h). The order of the list and of the members does
-// not matter to them. A list that omits or repeats a member or a number does not compile.
+// for_each_field() visits the fields in the order of their numbers. The codec (command_codec.cc) and the
+// validator use that function. For most commands, so does the digest that detects a reused request id.
+//
+// A list compiles only if it names each member once and uses the numbers from 1 without a gap. Its entries
+// may be in any order.
 #pragma once
 
 namespace parley::chat {

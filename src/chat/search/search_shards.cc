@@ -84,7 +84,7 @@ struct SearchShards::Shard {
 
   void create_tables() {
     db.exec("CREATE VIRTUAL TABLE " + table + kShardDefinition);
-    // Give FTS5 a buffer of 8 MiB. A whole shard fits in it, so a purge writes the new shard in one piece.
+    // Give FTS5 a buffer of 8 MiB. A typical shard fits in it, so a purge can write the shard in one piece.
     db.exec("INSERT INTO " + table + " (" + table + ", rank) VALUES ('hashsize', 8388608)");
     db.exec("CREATE TABLE " + changes + kChangesDefinition);
   }

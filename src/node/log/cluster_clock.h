@@ -51,7 +51,8 @@ class ClusterClock {
     return cluster_time_ms(now) - last_in_log_.cluster_time_ms;
   }
   // On the leader, returns the median of the voters' clocks. On a follower, returns the time that the leader
-  // last sent, advanced to `now`, or the follower's own clock if no leader has sent a time yet.
+  // last sent, advanced to `now`, or the follower's own clock if no leader has sent a time yet. A new leader
+  // returns the same time as a follower until another voter has reported its clock.
   [[nodiscard]] std::int64_t wall_unix_ms(SteadyTime now, bool is_leader) const;
 
  private:

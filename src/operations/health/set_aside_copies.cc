@@ -28,7 +28,7 @@ std::vector<std::string> list_set_aside_copies(const std::string& data_folder,
                                                const base::ClusterId& cluster_id) {
   namespace fs = std::filesystem;
   std::vector<std::string> copies;
-  // If the blobs are on a separate disk, they are set aside within their own folder.
+  // If the blobs are on a separate disk, `parleyd --set-aside` moves them to a folder inside blobs/.
   for (const char* const prefix : {"", "blobs/"}) {
     std::error_code error;
     for (fs::directory_iterator entry(fs::path(data_folder) / prefix, error);

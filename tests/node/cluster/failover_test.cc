@@ -154,7 +154,7 @@ TEST(Failover, SurvivesLossOfTwoOfFiveNodes) {
   expect_exactly_once(cluster, load, anna);
 }
 
-TEST(Failover, AllKilledAtOnceAndBack) {
+TEST(Failover, KillingAllNodesAtOnceLosesNoWrite) {
   TestCluster cluster(3);
   const TestUser anna = start_with_user(cluster);
   WriteLoad load(replicas(cluster), anna, 4);
@@ -433,7 +433,7 @@ TEST(Failover, J16JumpOfLeadersClockDoesNotAffectClients) {
 
 // Scenarios J19 and J3 of tests/scenarios.md. The disk of the leader's state fills up. Another node takes
 // over, no write is lost, and the full node still serves stale reads.
-TEST(Failover, J19AFullStateHandsOverAndServesStaleReads) {
+TEST(Failover, J19LeaderWithFullStateDiskStepsDownAndServesStaleReads) {
   std::map<std::uint32_t, std::unique_ptr<FailingVfs>> disks;
   for (std::uint32_t id = 1; id <= 3; ++id) {
     disks[id] = std::make_unique<FailingVfs>("full-disk-" + std::to_string(id));
