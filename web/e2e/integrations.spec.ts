@@ -195,7 +195,8 @@ test('an admin creates hooks and a token, and finds the error of a failed call',
       await chat.composer.press('Enter');
       await expect(chat.message('deployed')).toBeVisible();
     } finally {
-      receiver.close().closeAllConnections();
+      receiver.close();
+      receiver.closeAllConnections();
     }
     await press(page, 'Manage');
     await choose(manage, 'Hooks');

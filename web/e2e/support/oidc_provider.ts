@@ -1,5 +1,7 @@
 // Runs a real OpenID Connect provider, npm's oidc-provider, with HTTPS on loopback. A test chooses who logs in there,
 // and can make the provider issue faulty ID tokens.
+//
+// The package must stay at version 8, because version 9 does not run on Node 18, which Debian 12 ships.
 import {
   createHmac,
   createPublicKey,
@@ -117,7 +119,8 @@ export class OidcProvider {
   }
 
   close(): void {
-    this.server.close().closeAllConnections();
+    this.server.close();
+    this.server.closeAllConnections();
     rmSync(this.folder, { recursive: true, force: true });
   }
 
