@@ -14,7 +14,7 @@ parley_library(parley_chat
     apply/apply_edits_reactions_pins.cc apply/apply_file_deletion.cc apply/apply_groups.cc apply/apply_messages.cc
     apply/apply_preferences.cc apply/apply_rooms.cc apply/apply_sweep.cc apply/apply_threads.cc
     apply/apply_uploads.cc apply/command_executor.cc apply/emit_events.cc apply/file_name_list.cc
-    apply/addressee_change.cc apply/request_deduplication.cc apply/sweep_tasks.cc apply/thread_followers.cc
+    apply/mention_updates.cc apply/request_deduplication.cc apply/sweep_tasks.cc apply/thread_followers.cc
     commands/command.cc commands/command_codec.cc commands/command_validator.cc commands/request_digest.cc
     integrity/row_hash_scan.cc integrity/state_hasher.cc integrity/state_inspection.cc
     model/access_types.cc model/command_result.cc model/errors.cc model/glob.cc
@@ -28,7 +28,7 @@ parley_library(parley_chat
     sqlite/background_checkpoint.cc sqlite/checksum_vfs.cc sqlite/page_checksums.cc sqlite/sqlite.cc
     sqlite/state_copy.cc sqlite/vfs_file.cc sqlite/wal_rewrite.cc
     tables/access_table.cc tables/account_table.cc tables/audit_table.cc tables/event_table.cc tables/file_table.cc
-    tables/join_table.cc tables/login_rate_limit_table.cc tables/message_detail_table.cc tables/message_table.cc
+    tables/room_join_table.cc tables/login_rate_limit_table.cc tables/message_detail_table.cc tables/message_table.cc
     tables/profile_table.cc tables/room_table.cc tables/schema.cc tables/session_table.cc tables/state_row.cc
     tables/store.cc tables/stored_result_table.cc tables/task_table.cc tables/visibility_and_views.cc
     tables/attention/activity_table.cc tables/attention/mention_table.cc tables/attention/preference_table.cc
@@ -41,7 +41,7 @@ parley_library(parley_chat
     commands/plain_import_codec.cc
     apply/apply_imported_messages.cc apply/apply_imports.cc query/reader_imports.cc search/date_filter.cc
     tables/imports/import_table.cc
-    apply/apply_logins.cc apply/apply_second_factors.cc apply/apply_sso.cc query/reader_logins.cc
+    apply/apply_login_policy_and_tickets.cc apply/apply_second_factors.cc apply/apply_sso.cc query/reader_logins.cc
     tables/logins/factor_table.cc tables/logins/login_policy_table.cc tables/logins/sso_table.cc
     apply/erasure/apply_erasure.cc apply/erasure/erasure_tasks.cc apply/erasure/message_eraser.cc
     query/reader_erasure.cc tables/erasure/erasure_table.cc tables/erasure/retention_table.cc

@@ -23,7 +23,7 @@ parley_library(parley_cli
     commands/erasure_commands.cc
     commands/admin_login_commands.cc commands/second_factor_commands.cc login/login_steps.cc process/open_browser.cc
     context/bot_lookup.cc terminal/integration_format.cc
-    commands/invite_command.cc commands/setup_command.cc commands/setup_options.cc
+    commands/cluster_invite_command.cc commands/setup_command.cc commands/setup_options.cc
     cluster/stored_backups.cc commands/scheduled_backup_commands.cc
     context/node_settings.cc context/admin_socket.cc context/cli_context.cc context/connection_diagnosis.cc context/conversation_lookup.cc
     context/password_prompt.cc context/profile.cc context/rpc_helper.cc context/web_app_probe.cc
@@ -36,8 +36,8 @@ parley_library(parley_cli
     process/signal_fd.cc process/utf8_locale.cc
     terminal/line_editor.cc terminal/line_layout.cc terminal/message_format.cc terminal/output.cc
     terminal/progress.cc terminal/qr_code.cc
-    setup/chat_address.cc setup/completion.cc setup/data_step.cc setup/inspection.cc setup/installation.cc
-    setup/invitation.cc setup/join_line.cc setup/leader_wait.cc setup/local_node.cc setup/network_probes.cc
+    setup/chat_address.cc setup/post_start_steps.cc setup/data_step.cc setup/inspection.cc setup/installation.cc
+    setup/machine_invitation.cc setup/join_line.cc setup/leader_wait.cc setup/local_node.cc setup/network_probes.cc
     setup/node_service.cc setup/plan.cc setup/programs.cc setup/run_setup.cc setup/shared_settings.cc setup/summary.cc
     setup/undo_log.cc
     commands/import_command.cc import/import_summary.cc import/node_destination.cc import/run_import.cc

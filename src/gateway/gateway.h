@@ -18,8 +18,8 @@
 #include "base/net/address.h"
 #include "base/net/ip_network.h"
 #include "base/net/web_address.h"
-#include "gateway/net/encryption.h"
 #include "gateway/net/gateway_limits.h"
+#include "gateway/net/tls_policy.h"
 #include "node/api/chat_node.h"
 #include "service/service.h"
 

@@ -1,7 +1,7 @@
 parley_library(parley_importer
   SOURCES
     read_export.cc
-    archive/archive.cc archive/folder_archive.cc archive/json_records.cc archive/legacy_names.cc
+    archive/archive.cc archive/folder_archive.cc archive/json_records.cc archive/garbled_file_names.cc
     archive/record_fields.cc archive/zip_archive.cc
     history/directory.cc history/expiry.cc history/history.cc history/message_limits.cc history/message_spool.cc
     history/names.cc history/text_splitting.cc

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "parleyd/options.h"
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::parleyd {
 

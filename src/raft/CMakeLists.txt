@@ -30,7 +30,7 @@ parley_library(parley_raft
     internal/core.cc internal/core_state.cc internal/core_state_hash.cc internal/election_and_pre_vote.cc
     internal/follower.cc internal/leader.cc internal/leader_sending.cc internal/leadership_transfer.cc
     internal/linearizable_reads.cc
-    policy/committed_positions.cc policy/disk_comparison.cc policy/durable_positions.cc
+    policy/committed_positions.cc policy/disk_latency_comparison.cc policy/durable_positions.cc
     policy/leader_eligibility.cc policy/membership_policy.cc policy/ranked_campaign.cc
     policy/step_down_procedure.cc
   DEPENDS parley_base fmt::fmt)

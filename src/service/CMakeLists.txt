@@ -8,7 +8,7 @@ parley_library(parley_service
     encoding/api_conversion.cc encoding/error_codec.cc encoding/event_view_cache.cc
     handlers/account_handlers.cc handlers/admin_handlers.cc handlers/admin_operation_errors.cc
     handlers/admin_operation_handlers.cc handlers/batch_send_handler.cc handlers/edit_reaction_pin_handlers.cc
-    handlers/file_metadata_handlers.cc handlers/link_handlers.cc handlers/media_types.cc
+    handlers/file_metadata_handlers.cc handlers/invitation_and_reset_handlers.cc handlers/media_types.cc
     handlers/message_handlers.cc handlers/profile_handlers.cc handlers/room_handlers.cc
     handlers/session_handlers.cc handlers/status_and_backup_handlers.cc handlers/upload_download_handlers.cc
     handlers/activity_handlers.cc handlers/mention_resolver.cc handlers/preference_handlers.cc
@@ -19,7 +19,7 @@ parley_library(parley_service
     markdown/chat_dialect.cc markdown/inline_markup.cc markdown/mentions.cc markdown/name_resolver.cc
     markdown/plain_text.cc
     sessions/call_origin.cc sessions/session_renewer.cc
-    handlers/chunk_reader.cc handlers/import_handlers.cc handlers/erasure_handlers.cc
+    handlers/chunk_reader.cc handlers/import_handlers.cc handlers/erasure_retention_rename_handlers.cc
     encoding/message_list_writer.cc
     logins/device_code.cc logins/device_login_handlers.cc logins/enrollment_handlers.cc logins/login_calls.cc
     logins/login_settings_handlers.cc logins/pending_login.cc logins/sealing.cc logins/sso_claims.cc

@@ -31,7 +31,7 @@ void set_standing(const CallPtr<v1::SetStandingRequest, v1::SetStandingResponse>
 void list_audit_log(const CallPtr<v1::ListAuditLogRequest, v1::ListAuditLogResponse>& call);
 void set_chat_name(const CallPtr<v1::SetChatNameRequest, v1::SetChatNameResponse>& call);
 void set_default_room(const CallPtr<v1::SetDefaultRoomRequest, v1::SetDefaultRoomResponse>& call);
-// Defined in erasure_handlers.cc.
+// Defined in erasure_retention_rename_handlers.cc.
 void rename_account(const CallPtr<v1::RenameAccountRequest, v1::RenameAccountResponse>& call);
 void erase_account(const CallPtr<v1::EraseAccountRequest, v1::EraseAccountResponse>& call);
 void list_deleted_accounts(
@@ -39,7 +39,7 @@ void list_deleted_accounts(
 void delete_room(const CallPtr<v1::DeleteRoomRequest, v1::DeleteRoomResponse>& call);
 void set_retention(const CallPtr<v1::SetRetentionRequest, v1::SetRetentionResponse>& call);
 void get_retention(const CallPtr<v1::GetRetentionRequest, v1::GetRetentionResponse>& call);
-// Defined in link_handlers.cc.
+// Defined in invitation_and_reset_handlers.cc.
 void create_invitation(const CallPtr<v1::CreateInvitationRequest, v1::CreateInvitationResponse>& call);
 void create_reset_link(const CallPtr<v1::CreateResetLinkRequest, v1::CreateResetLinkResponse>& call);
 void get_link(const CallPtr<v1::GetLinkRequest, v1::GetLinkResponse>& call);

@@ -12,7 +12,7 @@
 #include "outbound/request.h"
 #include "webhooks/incoming.h"
 #include "webhooks/refusal.h"
-#include "webhooks/signing_secret.h"
+#include "webhooks/request_signing.h"
 
 namespace parley::webhooks {
 

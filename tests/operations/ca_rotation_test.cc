@@ -15,8 +15,8 @@
 #include "tests/operations/fake_cluster.h"
 #include "tests/support/test_folder.h"
 #include "tls/certificate_files.h"
+#include "tls/certificate_manager.h"
 #include "tls/join_token.h"
-#include "tls/keyring.h"
 
 namespace parley::operations {
 namespace {

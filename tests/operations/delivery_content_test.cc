@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "operations/integrations/call_content.h"
+#include "operations/integrations/outgoing_hook_request.h"
 #include "operations/integrations/push_content.h"
 
 namespace parley::operations {

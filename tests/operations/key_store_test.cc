@@ -8,11 +8,11 @@
 #include <tuple>
 
 #include "operations/ca_rotation/ca_rotation.h"
-#include "operations/integrations/restore_copy.h"
+#include "operations/integrations/restore_copy_of_keys.h"
 #include "tests/operations/fake_cluster.h"
 #include "tests/support/test_folder.h"
 #include "tls/certificate_files.h"
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::operations {
 namespace {

@@ -13,7 +13,7 @@
 #include "tests/acme/fake_server.h"
 #include "tests/operations/fake_cluster.h"
 #include "tls/certificate_files.h"
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::operations::public_certificate {
 namespace {

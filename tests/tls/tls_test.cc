@@ -13,8 +13,8 @@
 #include "base/os/file_descriptor.h"
 #include "tests/cli/cli_runner.h"
 #include "tls/certificate_files.h"
+#include "tls/certificate_manager.h"
 #include "tls/join_token.h"
-#include "tls/keyring.h"
 #include "tls/stream.h"
 
 namespace parley::tls {

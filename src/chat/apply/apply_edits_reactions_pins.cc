@@ -4,8 +4,8 @@
 #include <set>
 
 #include "base/limits.h"
-#include "chat/apply/addressee_change.h"
 #include "chat/apply/command_executor.h"
+#include "chat/apply/mention_updates.h"
 #include "chat/model/message_content.h"
 
 namespace parley::chat {

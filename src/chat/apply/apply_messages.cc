@@ -3,8 +3,8 @@
 #include <map>
 #include <utility>
 
-#include "chat/apply/addressee_change.h"
 #include "chat/apply/command_executor.h"
+#include "chat/apply/mention_updates.h"
 
 namespace parley::chat {
 namespace {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "chat/apply/addressee_change.h"
 #include "chat/apply/command_executor.h"
+#include "chat/apply/mention_updates.h"
 
 namespace parley::chat {
 namespace {

@@ -132,7 +132,7 @@ class CommandExecutor {
   // Adds the command's position, time and origin to `entry`, and appends it to the audit log.
   void complete_and_append(AuditEntry entry);
 
-  // The login policy and login tickets (chat/apply/apply_logins.cc).
+  // The login policy and login tickets (chat/apply/apply_login_policy_and_tickets.cc).
   [[nodiscard]] CommandResult apply(const SetLoginPolicy& command);
   [[nodiscard]] CommandResult apply(const CompleteLogin& command);
   [[nodiscard]] CommandResult apply(const ApproveDeviceLogin& command);

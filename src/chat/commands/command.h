@@ -29,7 +29,7 @@
 #include "chat/commands/file_commands.h"
 #include "chat/commands/hook_commands.h"
 #include "chat/commands/import_commands.h"
-#include "chat/commands/login_commands.h"
+#include "chat/commands/login_policy_and_factor_commands.h"
 #include "chat/commands/message_commands.h"
 #include "chat/commands/push_commands.h"
 #include "chat/commands/room_commands.h"

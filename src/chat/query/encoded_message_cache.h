@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "chat/model/bounded_cache.h"
-#include "chat/query/message_writer.h"
+#include "chat/query/message_page_writer.h"
 #include "chat/tables/store.h"
 
 namespace parley::chat {

@@ -31,7 +31,7 @@
 
 namespace parley::chat {
 
-class MessageWriter;  // Defined in chat/query/message_writer.h.
+class MessageWriter;  // Defined in chat/query/message_page_writer.h.
 
 struct SessionInfo {
   AccountId account;

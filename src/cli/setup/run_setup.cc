@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "cli/setup/completion.h"
 #include "cli/setup/inspection.h"
 #include "cli/setup/installation.h"
+#include "cli/setup/post_start_steps.h"
 
 namespace parley::cli::setup {
 namespace {

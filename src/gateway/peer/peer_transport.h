@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/net/address.h"
-#include "gateway/net/encryption.h"
+#include "gateway/net/tls_policy.h"
 #include "node/peer/transport.h"
 
 namespace parley::gateway {

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "gateway/http/exchange.h"
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::gateway {
 

@@ -13,7 +13,7 @@
 
 #include "base/threads/bounded_queue.h"
 #include "gateway/net/event_loop.h"
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::gateway {
 

@@ -16,9 +16,9 @@
 
 #include "base/net/address.h"
 #include "gateway/monitoring/metrics.h"
-#include "gateway/net/encryption.h"
 #include "gateway/net/event_loop.h"
 #include "gateway/net/gateway_limits.h"
+#include "gateway/net/tls_policy.h"
 #include "gateway/server/client_connection.h"
 #include "service/limits/response_budget.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/net/web_address.h"
 #include "gateway/http/exchange.h"
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::gateway {
 

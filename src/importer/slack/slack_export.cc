@@ -7,8 +7,8 @@
 
 #include "base/text/ascii.h"
 #include "chat/model/account_names.h"
+#include "importer/archive/garbled_file_names.h"
 #include "importer/archive/json_records.h"
-#include "importer/archive/legacy_names.h"
 #include "importer/slack/slack_message.h"
 #include "webhooks/slack/references.h"
 

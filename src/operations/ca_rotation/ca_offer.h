@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "operations/cluster/cluster_access.h"
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::operations {
 

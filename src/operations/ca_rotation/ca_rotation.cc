@@ -9,7 +9,7 @@
 #include "base/hex.h"
 #include "operations/ca_rotation/ca_offer.h"
 #include "operations/secrets/secret_records.h"
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::operations {
 namespace {

@@ -11,7 +11,7 @@
 #include "node/api/readiness.h"
 #include "operations/health/set_aside_copies.h"
 #include "parley/internal/v1/health.pb.h"
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::operations {
 namespace {

@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "base/text/terminal_escaping.h"
-#include "operations/integrations/call_content.h"
+#include "operations/integrations/outgoing_hook_request.h"
 #include "operations/integrations/push_content.h"
 #include "service/markdown/mentions.h"
 #include "service/markdown/name_resolver.h"

@@ -7,8 +7,8 @@
 #include <tuple>
 #include <utility>
 
-#include "operations/integrations/restore_copy.h"
-#include "tls/keyring.h"
+#include "operations/integrations/restore_copy_of_keys.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::operations {
 namespace {

@@ -3,9 +3,9 @@
 //
 // The record is sealed with the cluster key. A node without TLS has no cluster key, so such a node, or one
 // that accepts peers without TLS, stores the record unsealed. If the operator has set a backup key, a second
-// record holds the restore copy (restore_copy.h). Replacing the keys ends all subscriptions, invalidates all
-// signing secrets, and loses the secrets that the login key has encrypted. So keys that cannot be decrypted
-// are kept until the operator confirms that they are lost.
+// record holds the restore copy (restore_copy_of_keys.h). Replacing the keys ends all subscriptions,
+// invalidates all signing secrets, and loses the secrets that the login key has encrypted. So keys that
+// cannot be decrypted are kept until the operator confirms that they are lost.
 //
 // As a task, KeyStore repairs these records in the background. run_once() runs on the task's thread. The
 // other methods are thread-safe, and block like those of ClusterAccess.

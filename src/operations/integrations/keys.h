@@ -11,7 +11,7 @@
 #include "chat/model/access_types.h"
 #include "web_push/contact.h"
 #include "web_push/vapid.h"
-#include "webhooks/signing_secret.h"
+#include "webhooks/request_signing.h"
 
 namespace parley::operations {
 

@@ -6,7 +6,7 @@
 #include "operations/public_certificate/advice.h"
 #include "tls/acme_certificates.h"
 #include "tls/certificate_files.h"
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::operations::public_certificate {
 

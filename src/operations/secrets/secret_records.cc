@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/ensure.h"
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::operations {
 namespace {

@@ -14,7 +14,7 @@
 #include <string_view>
 
 #include "raft/core.h"
-#include "raft/policy/disk_comparison.h"
+#include "raft/policy/disk_latency_comparison.h"
 
 namespace parley::raft {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "chat/query/message_writer.h"
+#include "chat/query/message_page_writer.h"
 
 namespace parley::service {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "chat/model/change_journal.h"
-#include "chat/query/message_writer.h"
+#include "chat/query/message_page_writer.h"
 #include "tests/chat/chat_harness.h"
 #include "tests/chat/random_workload.h"
 #include "tests/chat/statement_tracer.h"

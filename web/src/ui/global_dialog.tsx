@@ -5,7 +5,7 @@ import { lazyComponent } from './state/on_demand';
 import { useView } from './state/view_state';
 
 const AccountLinkDialog = lazyComponent(
-  async () => (await import('./account/account_link')).AccountLinkDialog,
+  async () => (await import('./account/invitation_or_reset_link')).AccountLinkDialog,
 );
 const DeviceLogin = lazyComponent(async () => (await import('./login_methods/device_login')).DeviceLogin);
 const FactorPrompt = lazyComponent(async () => (await import('./login_methods/add_factor')).FactorPrompt);

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "chat/commands/login_commands.h"
+#include "chat/commands/login_policy_and_factor_commands.h"
 #include "chat/commands/sso_commands.h"
 
 namespace parley::chat {

@@ -14,7 +14,7 @@ import {
 import { newerCopy, threadIdOf } from '../common/message_versions';
 import { Refetcher, type Fetched } from '../common/refetcher';
 import type { EventHistory } from '../connection/event_feed';
-import { RollbackGuard } from '../connection/rollback_guard';
+import { RollbackGuard } from '../connection/stale_response_guard';
 import { markedUnreadBy } from './read_state';
 
 const kPageSize = 500;

@@ -21,7 +21,7 @@ import {
 } from '../common/cluster_reader';
 import { newerCopy } from '../common/message_versions';
 import type { EventHistory } from '../connection/event_feed';
-import { RollbackGuard } from '../connection/rollback_guard';
+import { RollbackGuard } from '../connection/stale_response_guard';
 import type { ConversationRow } from '../contract/app';
 import { textOf } from '../outbox/outbox_states';
 import type { OutboxEntry, Store } from '../storage/store';

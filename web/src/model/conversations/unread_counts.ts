@@ -17,7 +17,7 @@ import {
   type ResponseSource,
 } from '../common/cluster_reader';
 import type { EventHistory } from '../connection/event_feed';
-import { RollbackGuard } from '../connection/rollback_guard';
+import { RollbackGuard } from '../connection/stale_response_guard';
 import { CachedList } from '../storage/cached_list';
 import type { Store } from '../storage/store';
 

@@ -25,7 +25,7 @@ import {
 } from '../common/cluster_reader';
 import { errorMessage, toEmptyOutcome } from '../common/outcomes';
 import type { EventHistory } from '../connection/event_feed';
-import { RollbackGuard } from '../connection/rollback_guard';
+import { RollbackGuard } from '../connection/stale_response_guard';
 import { CachedList } from '../storage/cached_list';
 import type { Store } from '../storage/store';
 import { Excerpt } from './excerpt';

@@ -16,7 +16,7 @@ import { clusterIdOf, kMaxPosition, positionAsOf, type ResponseSource } from '..
 import { newerCopy, threadIdOf, withQuoteUpdated, withReplyCounted } from '../common/message_versions';
 import { toEmptyOutcome } from '../common/outcomes';
 import { Refetcher, type Fetched } from '../common/refetcher';
-import { RollbackGuard } from '../connection/rollback_guard';
+import { RollbackGuard } from '../connection/stale_response_guard';
 import type { Peer } from '../contract/app';
 import type { Outcome } from '../contract/common';
 import type { OpenOptions, ShownMessage, ThreadTimeline } from '../contract/messages';

@@ -14,7 +14,7 @@ import {
 } from '../common/cluster_reader';
 import { isBeforeUpgrade } from '../common/outcomes';
 import type { EventHistory } from '../connection/event_feed';
-import { RollbackGuard } from '../connection/rollback_guard';
+import { RollbackGuard } from '../connection/stale_response_guard';
 import type { Room } from '../contract/team';
 import { countWaiting, lastLine, type BasicRow } from '../conversations/conversation_list';
 import { isThreadOnly, textOf } from '../outbox/outbox_states';

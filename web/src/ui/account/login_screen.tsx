@@ -13,7 +13,9 @@ import { useView } from '../state/view_state';
 import { kFirstAccountIntro, useFirstSetup, Welcome } from './first_visitor';
 import { kRegistrationHints, LoginForm, SsoOnly, type Credentials, type FormProps } from './login_form';
 
-const AccountLinkForm = lazyComponent(async () => (await import('./account_link')).AccountLinkForm);
+const AccountLinkForm = lazyComponent(
+  async () => (await import('./invitation_or_reset_link')).AccountLinkForm,
+);
 const SecondStep = lazyComponent(async () => (await import('../login_methods/second_step')).SecondStep);
 
 // Illustrates what "sent" means: three of five nodes have stored the message.

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { Push, PushDevice } from '../../model/contract/integrations';
 import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
 import { Entry, PagedList } from '../controls/paged_list';
-import { useIntegrations } from '../state/integration_hooks';
+import { useIntegrations } from '../state/use_integrations';
 import { useAction } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';

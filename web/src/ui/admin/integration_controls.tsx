@@ -6,7 +6,7 @@ import type { BotRoom, Delivery, IntegrationAdmin } from '../../model/contract/i
 import { copyText } from '../controls/clipboard';
 import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { Entry, PagedList } from '../controls/paged_list';
-import { useIntegrations } from '../state/integration_hooks';
+import { useIntegrations } from '../state/use_integrations';
 import { useQuery } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { deliveryDetails, deliveryTitle } from './integration_text';

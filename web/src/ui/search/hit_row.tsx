@@ -7,7 +7,7 @@ import type { SearchHit } from '../../model/contract/team';
 import { useRoomTitle } from '../controls/avatar';
 import { MessageCard } from '../messages/message_card';
 import { useView, type MessagePlace } from '../state/view_state';
-import { splitAtMatches } from '../text/highlighting';
+import { splitAtMatches } from '../text/search_highlighting';
 import { plainText } from '../text/plain_text';
 
 export const placeOf = ({ peer, message }: ListedMessage): MessagePlace => ({

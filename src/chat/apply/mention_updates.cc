@@ -1,4 +1,4 @@
-#include "chat/apply/addressee_change.h"
+#include "chat/apply/mention_updates.h"
 
 #include <algorithm>
 #include <iterator>

@@ -1,4 +1,4 @@
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 #include <cstdlib>
 

@@ -1,4 +1,4 @@
-#include "operations/integrations/call_content.h"
+#include "operations/integrations/outgoing_hook_request.h"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>

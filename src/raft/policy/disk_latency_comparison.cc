@@ -1,4 +1,4 @@
-#include "raft/policy/disk_comparison.h"
+#include "raft/policy/disk_latency_comparison.h"
 
 #include <algorithm>
 

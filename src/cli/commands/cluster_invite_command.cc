@@ -7,7 +7,7 @@
 #include "base/node_id_limit.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
-#include "cli/setup/invitation.h"
+#include "cli/setup/machine_invitation.h"
 
 namespace parley::cli {
 namespace {

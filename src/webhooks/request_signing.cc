@@ -1,4 +1,4 @@
-#include "webhooks/signing_secret.h"
+#include "webhooks/request_signing.h"
 
 #include <fmt/format.h>
 #include <sodium.h>

@@ -1,4 +1,4 @@
-#include "cli/setup/invitation.h"
+#include "cli/setup/machine_invitation.h"
 
 #include <fmt/format.h>
 #include <unistd.h>

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
 import { fragmentOf, parseRoute } from '../../src/ui/state/routes';
-import { splitAtMatches } from '../../src/ui/text/highlighting';
+import { splitAtMatches } from '../../src/ui/text/search_highlighting';
 import { searchWords } from '../../src/ui/text/search_words';
 
 test('the forms of a word that the node finds are highlighted, unless the word is quoted', () => {

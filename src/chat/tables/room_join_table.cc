@@ -1,4 +1,4 @@
-#include "chat/tables/join_table.h"
+#include "chat/tables/room_join_table.h"
 
 #include <algorithm>
 #include <string>

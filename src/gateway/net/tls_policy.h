@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "tls/keyring.h"
+#include "tls/certificate_manager.h"
 
 namespace parley::gateway {
 

@@ -1,4 +1,4 @@
-#include "importer/archive/legacy_names.h"
+#include "importer/archive/garbled_file_names.h"
 
 #include <iconv.h>
 

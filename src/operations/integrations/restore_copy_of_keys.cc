@@ -1,4 +1,4 @@
-#include "operations/integrations/restore_copy.h"
+#include "operations/integrations/restore_copy_of_keys.h"
 
 #include <sodium.h>
 

@@ -1,4 +1,4 @@
-#include "cli/setup/completion.h"
+#include "cli/setup/post_start_steps.h"
 
 #include <fmt/format.h>
 
