@@ -70,10 +70,11 @@ std::expected<void, std::string> Gateway::State::listen(base::Address& at, const
 }
 
 std::expected<void, std::string> Gateway::State::open_redirect_port() {
-  if (!options.redirect || !options.encryption.keyring) {
+  if (!options.redirect || !options.tls_policy.certificate_manager) {
     return {};
   }
-  redirect_handler = std::make_unique<RedirectPort>(options.encryption.keyring, options.advertise);
+  redirect_handler =
+      std::make_unique<RedirectPort>(options.tls_policy.certificate_manager, options.advertise);
   auto opened = std::make_unique<Listener>(
       *loop, *redirect_handler,
       Listener::Options{
@@ -96,7 +97,7 @@ std::expected<void, std::string> Gateway::State::open_redirect_port() {
 }
 
 std::vector<base::WebAddress> Gateway::State::own_addresses() const {
-  const auto scheme = options.encryption.requires_tls() ? base::WebScheme::https : base::WebScheme::http;
+  const auto scheme = options.tls_policy.requires_tls() ? base::WebScheme::https : base::WebScheme::http;
   std::vector<base::WebAddress> own = {{.scheme = scheme, .host_port = options.listen}, options.advertise};
   if (options.clients) {
     own.push_back({.scheme = scheme, .host_port = *options.clients});
@@ -124,7 +125,7 @@ std::expected<std::unique_ptr<Gateway>, std::string> Gateway::listen(GatewayOpti
           .limits = effective.limits,
           .response_budget = std::make_shared<service::ResponseBudget>(kStartupResponseBudgetBytes),
           .on_peer = {},
-          .encryption = effective.encryption});
+          .tls_policy = effective.tls_policy});
   std::expected<void, std::string> listening;
   if (effective.clients) {
     listening = state->listen(*effective.clients, "clients");

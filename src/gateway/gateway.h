@@ -38,7 +38,7 @@ struct GatewayOptions {
   std::optional<base::Address> redirect;
   bool is_redirect_optional = false;  // If true, a failure to bind `redirect` only causes a warning.
   GatewayLimits limits;
-  Encryption encryption;
+  TlsPolicy tls_policy;
 };
 
 class Gateway {

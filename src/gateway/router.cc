@@ -454,11 +454,11 @@ Response Router::serve_health_or_web_app(const Request& request) {
   if (request.path == "/readyz") {
     return targets_ ? readyz_response() : readiness_response({"the node is starting"}, false);
   }
-  if (auto file =
-          web_app_.get(request, origin_policy_->connect_sources(), options_.encryption.keyring != nullptr)) {
+  if (auto file = web_app_.get(request, origin_policy_->connect_sources(),
+                               options_.tls_policy.certificate_manager != nullptr)) {
     // Browsers apply HSTS to all ports of a host name, so send it only if the chat has that name to itself.
     const base::WebAddress& advertised = options_.advertise;
-    if (options_.encryption.requires_tls() && advertised.path == "/" && !advertised.host_port.is_loopback() &&
+    if (options_.tls_policy.requires_tls() && advertised.path == "/" && !advertised.host_port.is_loopback() &&
         request.header("host") == advertised.host_port.host) {
       file->add("Strict-Transport-Security", "max-age=31536000");
     }

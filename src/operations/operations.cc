@@ -42,13 +42,13 @@ std::size_t max_deliveries_in_flight() {
   return std::clamp<std::size_t>(files.rlim_cur / 16, 2, wanted);
 }
 
-IntegrationsSettings integrations_settings(const OperationsSettings& settings,
-                                           const std::shared_ptr<tls::Keyring>& keyring) {
+IntegrationsSettings integrations_settings(
+    const OperationsSettings& settings, const std::shared_ptr<tls::CertificateManager>& certificate_manager) {
   // Reread the file for each use, as backups do, so that the key store and the backups use the same key.
   auto read_backup_key = [path = settings.backup_key_file] {
     return backup_repository::read_backup_key(path).value_or("");
   };
-  return {.keys = {.keyring = keyring,
+  return {.keys = {.certificate_manager = certificate_manager,
                    .accepts_plaintext = settings.accepts_plaintext,
                    .read_backup_key = std::move(read_backup_key)},
           .push_contact = settings.push_contact,
@@ -71,31 +71,34 @@ base::Result<Response> to_response(const base::Result<Value>& result, const Fill
 
 class Operations::Parts final : public service::OperationsApi {
  public:
-  Parts(node::Replica& replica, const std::shared_ptr<tls::Keyring>& keyring, OperationsSettings settings)
+  Parts(node::Replica& replica, const std::shared_ptr<tls::CertificateManager>& certificate_manager,
+        OperationsSettings settings)
       : cluster_(replica),
         chat_(replica, cluster_),
         concurrent_sender_(settings.outgoing, max_deliveries_in_flight() + TestPushSender::kMaxRunningTests),
-        integrations_(cluster_, chat_, concurrent_sender_, integrations_settings(settings, keyring)),
+        integrations_(cluster_, chat_, concurrent_sender_,
+                      integrations_settings(settings, certificate_manager)),
         logins_(cluster_, integrations_.keys(), settings.outgoing),
         files_(replica.blob_router(), cluster_, settings.file_store, settings.data_folder, settings.outgoing),
         sender_(std::move(settings.outgoing)),
-        secrets_(cluster_, keyring),
+        secrets_(cluster_, certificate_manager),
         makes_backups_(settings.backups.has_value()),
         backups_(std::move(settings.backups), cluster_, sender_,
                  [this, &replica](const std::stop_token& stop) { return open_backup_source(replica, stop); }),
-        rotation_(cluster_, {.keyring = keyring,
+        rotation_(cluster_, {.certificate_manager = certificate_manager,
                              .allows_plaintext = settings.accepts_plaintext,
                              .renew_peer_connections = std::move(settings.renew_peer_connections)}),
         monitor_(cluster_, task_sources()),
         checks_(cluster_, monitor_,
                 {.version = std::move(settings.version),
                  .data_folder = std::move(settings.data_folder),
-                 .keyring = keyring,
+                 .certificate_manager = certificate_manager,
                  .accepts_plaintext = settings.accepts_plaintext,
                  .uses_acme = settings.acme.has_value()},
                 [this] { return collect_task_findings(); }) {
-    if (settings.acme && keyring) {
-      certificate_.emplace(*std::move(settings.acme), cluster_, secrets_, restore_guard_, *keyring, sender_);
+    if (settings.acme && certificate_manager) {
+      certificate_.emplace(*std::move(settings.acme), cluster_, secrets_, restore_guard_,
+                           *certificate_manager, sender_);
     }
   }
   ~Parts() override { stop(); }
@@ -282,9 +285,10 @@ class Operations::Parts final : public service::OperationsApi {
   CallWorkers operator_workers_{"operator-calls", 2, 64};
 };
 
-Operations::Operations(node::Replica& replica, const std::shared_ptr<tls::Keyring>& keyring,
+Operations::Operations(node::Replica& replica,
+                       const std::shared_ptr<tls::CertificateManager>& certificate_manager,
                        OperationsSettings settings)
-    : parts_(std::make_unique<Parts>(replica, keyring, std::move(settings))) {}
+    : parts_(std::make_unique<Parts>(replica, certificate_manager, std::move(settings))) {}
 
 Operations::~Operations() = default;
 

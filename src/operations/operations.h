@@ -26,7 +26,7 @@ class LoginApi;
 class OperationsApi;
 }  // namespace parley::service
 namespace parley::tls {
-class Keyring;
+class CertificateManager;
 }
 
 namespace parley::operations {
@@ -51,8 +51,8 @@ struct OperationsSettings {
 
 class Operations {
  public:
-  // `keyring` is null if the node runs without TLS.
-  Operations(node::Replica& replica, const std::shared_ptr<tls::Keyring>& keyring,
+  // `certificate_manager` is null if the node runs without TLS.
+  Operations(node::Replica& replica, const std::shared_ptr<tls::CertificateManager>& certificate_manager,
              OperationsSettings settings);
   ~Operations();
   Operations(const Operations&) = delete;

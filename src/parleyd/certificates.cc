@@ -25,7 +25,7 @@ std::vector<std::string> certificate_hosts(const Options& options) {
   return {hosts.begin(), hosts.end()};
 }
 
-tls::Result<void> present_stored_certificate(tls::Keyring& keyring,
+tls::Result<void> present_stored_certificate(tls::CertificateManager& certificate_manager,
                                              const operations::PublicCertificateSettings& acme) {
   const auto copy = tls::load_credential(acme.copy_file, acme.copy_file);
   if (!copy) {
@@ -35,7 +35,7 @@ tls::Result<void> present_stored_certificate(tls::Keyring& keyring,
   if (const std::string dates = tls::check_dates(copy->chain_pem, now_unix_s); !dates.empty()) {
     return std::unexpected("the certificate " + dates);
   }
-  return keyring.set_public_certificate(acme.domain, *copy, now_unix_s);
+  return certificate_manager.set_public_certificate(acme.domain, *copy, now_unix_s);
 }
 
 }  // namespace
@@ -45,38 +45,39 @@ std::expected<Certificates, std::string> Certificates::open(const Options& optio
   if (options.tls_folder.empty()) {
     return certificates;
   }
-  auto keyring = tls::Keyring::open({.node = options.id,
+  auto certificate_manager =
+      tls::CertificateManager::open({.node = options.id,
                                      .folder = options.tls_folder,
                                      .hosts = certificate_hosts(options),
                                      .web_app_host = options.advertise_http.host_port.host,
                                      .chain_file = options.certificate_file,
                                      .key_file = options.key_file},
                                     std::time(nullptr));
-  if (!keyring) {
-    return std::unexpected(keyring.error());
+  if (!certificate_manager) {
+    return std::unexpected(certificate_manager.error());
   }
-  certificates.keyring_ = *std::move(keyring);
+  certificates.certificate_manager_ = *std::move(certificate_manager);
   return certificates;
 }
 
 tls::CertificateProblem Certificates::problem() const {
-  return keyring_ ? keyring_->problem() : tls::CertificateProblem();
+  return certificate_manager_ ? certificate_manager_->problem() : tls::CertificateProblem();
 }
 
 void Certificates::load_public_certificate_copy(const operations::PublicCertificateSettings& acme) {
-  if (!keyring_ || ::access(acme.copy_file.c_str(), F_OK) != 0) {
+  if (!certificate_manager_ || ::access(acme.copy_file.c_str(), F_OK) != 0) {
     return;
   }
-  if (const auto loaded = present_stored_certificate(*keyring_, acme); !loaded) {
+  if (const auto loaded = present_stored_certificate(*certificate_manager_, acme); !loaded) {
     spdlog::info("ignoring the copy of the public certificate in {}: {}", acme.copy_file, loaded.error());
   }
 }
 
 void Certificates::refresh() {
-  if (!keyring_) {
+  if (!certificate_manager_) {
     return;
   }
-  const auto was_replaced = keyring_->refresh(std::time(nullptr));
+  const auto was_replaced = certificate_manager_->refresh(std::time(nullptr));
   if (was_replaced.value_or(false)) {
     spdlog::info("loaded a new certificate");
   }

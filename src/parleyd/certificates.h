@@ -1,5 +1,5 @@
-// Certificates keeps a node's TLS keyring up to date, and logs certificate changes and problems for the
-// operator. Used only on the main thread.
+// Certificates keeps a node's certificate manager up to date, and logs certificate changes and problems for
+// the operator. Used only on the main thread.
 #pragma once
 
 #include <expected>
@@ -17,7 +17,9 @@ class Certificates {
   [[nodiscard]] static std::expected<Certificates, std::string> open(const Options& options);
 
   // Returns null if the node runs without --tls.
-  [[nodiscard]] std::shared_ptr<tls::Keyring> keyring() const { return keyring_; }
+  [[nodiscard]] std::shared_ptr<tls::CertificateManager> certificate_manager() const {
+    return certificate_manager_;
+  }
   [[nodiscard]] tls::CertificateProblem problem() const;
   // Presents the node's copy of the public certificate, if it has a usable one, until the replicated state
   // provides the current certificate. Call it before the ports accept connections.
@@ -27,7 +29,7 @@ class Certificates {
   void refresh();
 
  private:
-  std::shared_ptr<tls::Keyring> keyring_;
+  std::shared_ptr<tls::CertificateManager> certificate_manager_;
   std::string last_warning_;
 };
 

@@ -245,7 +245,7 @@ void stop_tasks_or_exit(operations::Operations& tasks, int exit_code) {
 // connections close.
 bool serve(const Options& options, const Network& network, node::Replica& replica,
            MembershipRecorder& recorder) {
-  operations::Operations tasks(replica, network.certificates.keyring(),
+  operations::Operations tasks(replica, network.certificates.certificate_manager(),
                                operations_settings(options, network));
   service::Service service(replica, service_options(network.metrics, tasks));
   network.gateway.serve(service, replica, network.metrics);
@@ -279,8 +279,8 @@ std::optional<int> run(const Options& options) {
   if (options.acme) {
     certificates->load_public_certificate_copy(*options.acme);
   }
-  const gateway::Encryption encryption{.keyring = certificates->keyring(),
-                                       .allows_plaintext = options.insecure};
+  const gateway::TlsPolicy tls_policy{.certificate_manager = certificates->certificate_manager(),
+                                      .allows_plaintext = options.insecure};
   const auto metrics = std::make_unique<gateway::Metrics>(base::version());
   const auto files = wal::make_posix_file_system();
   // Bind the ports first, so that a bad address is reported before the node bootstraps or changes its data.
@@ -293,12 +293,12 @@ std::optional<int> run(const Options& options) {
                                            .proxies = options.proxies,
                                            .redirect = options.redirect,
                                            .is_redirect_optional = options.is_redirect_default,
-                                           .encryption = encryption},
+                                           .tls_policy = tls_policy},
                                           loop);
   if (!gateway) {
     return fail_startup(gateway.error());
   }
-  auto transport = gateway::PeerTransport::listen({.listen = options.peer, .encryption = encryption}, loop);
+  auto transport = gateway::PeerTransport::listen({.listen = options.peer, .tls_policy = tls_policy}, loop);
   if (!transport) {
     return fail_startup(transport.error() + peer_port_hint(options));
   }

@@ -7,35 +7,36 @@
 
 namespace parley::tls {
 
-Result<std::shared_ptr<Keyring>> Keyring::open(KeyringOptions options, std::int64_t now_unix_s) {
+Result<std::shared_ptr<CertificateManager>> CertificateManager::open(CertificateManagerOptions options,
+                                                                     std::int64_t now_unix_s) {
   auto cas = CaSet::load(options.folder);
   if (!cas) {
     return std::unexpected(cas.error());
   }
-  auto keyring = std::make_shared<Keyring>(std::move(options), *std::move(cas));
-  if (const auto refreshed = keyring->refresh(now_unix_s); !refreshed) {
+  auto certificate_manager = std::make_shared<CertificateManager>(std::move(options), *std::move(cas));
+  if (const auto refreshed = certificate_manager->refresh(now_unix_s); !refreshed) {
     return std::unexpected(refreshed.error());
   }
-  return keyring;
+  return certificate_manager;
 }
 
-Context Keyring::for_peers() const {
+Context CertificateManager::for_peers() const {
   const std::scoped_lock lock(mutex_);
   return *for_peers_;
 }
 
-Context Keyring::for_clients() const {
+Context CertificateManager::for_clients() const {
   const std::scoped_lock lock(mutex_);
   return *for_clients_;
 }
 
-CertificateProblem Keyring::problem() const {
+CertificateProblem CertificateManager::problem() const {
   const std::scoped_lock lock(mutex_);
   return problem_;
 }
 
-CertificateProblem Keyring::check_files(const Credential& files, const Context& serving,
-                                        std::int64_t now_unix_s) const {
+CertificateProblem CertificateManager::check_files(const Credential& files, const Context& serving,
+                                                   std::int64_t now_unix_s) const {
   // The chain in `files` is verified against the system's roots, the cluster's CA, and any root in the chain
   // that is being served. Clients that accept that chain already trust its root, so the renewed file may omit
   // the root.
@@ -51,7 +52,7 @@ CertificateProblem Keyring::check_files(const Credential& files, const Context& 
   return found;
 }
 
-CertificateProblem Keyring::check_in_use(std::int64_t now_unix_s) const {
+CertificateProblem CertificateManager::check_in_use(std::int64_t now_unix_s) const {
   if (const std::string dates = check_dates(cas_.current().credential().chain_pem, now_unix_s);
       !dates.empty()) {
     return {ProblemKind::invalid_cluster_ca,
@@ -77,19 +78,19 @@ CertificateProblem Keyring::check_in_use(std::int64_t now_unix_s) const {
   return {};
 }
 
-void Keyring::publish_problem(std::int64_t now_unix_s) {
+void CertificateManager::publish_problem(std::int64_t now_unix_s) {
   CertificateProblem found = check_in_use(now_unix_s);
   const std::scoped_lock lock(mutex_);
   problem_ = std::move(found);
 }
 
-void Keyring::publish_client_context() {
+void CertificateManager::publish_client_context() {
   Context context = default_for_clients_->with(host_certificates_);
   const std::scoped_lock lock(mutex_);
   for_clients_ = std::move(context);
 }
 
-Result<void> Keyring::renew_node_certificate(const CaSet& cas, std::int64_t now_unix_s) {
+Result<void> CertificateManager::renew_node_certificate(const CaSet& cas, std::int64_t now_unix_s) {
   const Credential own = cas.current().issue_certificate(options_.node, options_.hosts, now_unix_s);
   const auto peers =
       Context::for_peers(own, cas.current().credential().chain_pem,
@@ -109,7 +110,7 @@ Result<void> Keyring::renew_node_certificate(const CaSet& cas, std::int64_t now_
   return {};
 }
 
-Result<bool> Keyring::refresh(std::int64_t now_unix_s) {
+Result<bool> CertificateManager::refresh(std::int64_t now_unix_s) {
   const std::scoped_lock update(update_mutex_);
   // Renew once a day. The absolute value also triggers a renewal after the clock was set back.
   if (!renewed_unix_s_ || std::abs(now_unix_s - *renewed_unix_s_) >= kDay_s) {
@@ -126,7 +127,7 @@ Result<bool> Keyring::refresh(std::int64_t now_unix_s) {
   return is_new;
 }
 
-Result<bool> Keyring::reload_files(std::int64_t now_unix_s) {
+Result<bool> CertificateManager::reload_files(std::int64_t now_unix_s) {
   const auto credential = load_credential(options_.chain_file, options_.key_file);
   if (!credential) {
     return std::unexpected(credential.error());
@@ -154,8 +155,8 @@ Result<bool> Keyring::reload_files(std::int64_t now_unix_s) {
   return true;
 }
 
-Result<void> Keyring::set_public_certificate(const std::string& host, const Credential& credential,
-                                             std::int64_t now_unix_s) {
+Result<void> CertificateManager::set_public_certificate(const std::string& host, const Credential& credential,
+                                                        std::int64_t now_unix_s) {
   const auto context = Context::for_server(credential);
   if (!context) {
     return std::unexpected(context.error());
@@ -171,7 +172,8 @@ Result<void> Keyring::set_public_certificate(const std::string& host, const Cred
   return {};
 }
 
-Result<void> Keyring::set_challenge_certificate(const std::string& host, const Credential& credential) {
+Result<void> CertificateManager::set_challenge_certificate(const std::string& host,
+                                                           const Credential& credential) {
   const auto context = Context::for_challenge(credential);
   if (!context) {
     return std::unexpected(context.error());
@@ -182,30 +184,31 @@ Result<void> Keyring::set_challenge_certificate(const std::string& host, const C
   return {};
 }
 
-void Keyring::clear_challenge_certificate() {
+void CertificateManager::clear_challenge_certificate() {
   const std::scoped_lock update(update_mutex_);
   host_certificates_.challenge.reset();
   publish_client_context();
 }
 
-void Keyring::set_http_challenge(std::string token, std::string response) {
+void CertificateManager::set_http_challenge(std::string token, std::string response) {
   const std::scoped_lock lock(mutex_);
   http_challenge_token_ = std::move(token);
   http_challenge_response_ = std::move(response);
 }
 
-std::optional<std::string> Keyring::http_challenge_response(std::string_view token) const {
+std::optional<std::string> CertificateManager::http_challenge_response(std::string_view token) const {
   const std::scoped_lock lock(mutex_);
   return !token.empty() && token == http_challenge_token_ ? std::optional(http_challenge_response_)
                                                           : std::nullopt;
 }
 
-CaSet Keyring::cas() const {
+CaSet CertificateManager::cas() const {
   const std::scoped_lock lock(mutex_);
   return cas_;
 }
 
-Result<void> Keyring::store_offered_ca(const CertificateAuthority& offered, std::int64_t now_unix_s) {
+Result<void> CertificateManager::store_offered_ca(const CertificateAuthority& offered,
+                                                  std::int64_t now_unix_s) {
   const std::scoped_lock update(update_mutex_);
   auto stored = cas_.store_offer(offered);
   if (stored) {
@@ -215,7 +218,8 @@ Result<void> Keyring::store_offered_ca(const CertificateAuthority& offered, std:
   return stored;
 }
 
-Result<void> Keyring::change_cas(const std::function<Result<void>(CaSet&)>& step, std::int64_t now_unix_s) {
+Result<void> CertificateManager::change_cas(const std::function<Result<void>(CaSet&)>& step,
+                                            std::int64_t now_unix_s) {
   const std::scoped_lock update(update_mutex_);
   CaSet changed = cas_;
   auto done = step(changed);
@@ -229,7 +233,7 @@ Result<void> Keyring::change_cas(const std::function<Result<void>(CaSet&)>& step
   return done;
 }
 
-bool Keyring::refuses_joins(std::int64_t now_unix_s) const {
+bool CertificateManager::refuses_joins(std::int64_t now_unix_s) const {
   // Join tokens are refused for this long after the node has received an offer of a new CA, because a CA
   // rotation is about to begin. If none has begun by then, the offer has probably been abandoned.
   constexpr std::int64_t kPauseAfterOffer_s = 10;
@@ -238,7 +242,8 @@ bool Keyring::refuses_joins(std::int64_t now_unix_s) const {
          (offered_unix_s_ && std::abs(now_unix_s - *offered_unix_s_) <= kPauseAfterOffer_s);
 }
 
-Result<std::string> Keyring::redeem_join_token(std::string_view request, std::int64_t now_unix_s) const {
+Result<std::string> CertificateManager::redeem_join_token(std::string_view request,
+                                                          std::int64_t now_unix_s) const {
   // Read the CA before checking for a CA rotation. In the opposite order, a rotation could replace the CA
   // right after the check, and a token that was issued for the old CA would obtain the new one.
   const CertificateAuthority ca = cas().current();

@@ -1,7 +1,7 @@
-// Keyring provides the TLS contexts with the certificates that a node currently presents. The node issues its
-// own certificate from the cluster's CA at startup and once a day, and never writes it to disk. If the
-// operator supplies certificate files for clients, the keyring reloads them when they change. Background
-// tasks install the certificates for ACME, and replace the CA.
+// CertificateManager provides the TLS contexts with the certificates that a node currently presents. The node
+// issues its own certificate from the cluster's CA at startup and once a day, and never writes it to disk. If
+// the operator supplies certificate files for clients, the certificate manager reloads them when they change.
+// Background tasks install the certificates for ACME, and replace the CA.
 //
 // Thread-safe. The non-const methods and redeem_join_token() may block on disk I/O, so the network thread
 // must not call them.
@@ -24,7 +24,7 @@
 
 namespace parley::tls {
 
-struct KeyringOptions {
+struct CertificateManagerOptions {
   base::NodeId node;
   std::string folder;              // The folder that holds the cluster's CA.
   std::vector<std::string> hosts;  // The names and addresses by which clients reach this node.
@@ -34,10 +34,12 @@ struct KeyringOptions {
   std::string key_file;
 };
 
-class Keyring {
+class CertificateManager {
  public:
-  [[nodiscard]] static Result<std::shared_ptr<Keyring>> open(KeyringOptions options, std::int64_t now_unix_s);
-  Keyring(KeyringOptions options, CaSet cas) : options_(std::move(options)), cas_(std::move(cas)) {}
+  [[nodiscard]] static Result<std::shared_ptr<CertificateManager>> open(CertificateManagerOptions options,
+                                                                        std::int64_t now_unix_s);
+  CertificateManager(CertificateManagerOptions options, CaSet cas)
+      : options_(std::move(options)), cas_(std::move(cas)) {}
 
   [[nodiscard]] Context for_peers() const;
   [[nodiscard]] Context for_clients() const;
@@ -97,7 +99,7 @@ class Keyring {
                                                std::int64_t now_unix_s) const;
   [[nodiscard]] CertificateProblem check_in_use(std::int64_t now_unix_s) const;
 
-  const KeyringOptions options_;
+  const CertificateManagerOptions options_;
   std::atomic<bool> are_files_refused_{false};
   std::atomic<bool> is_rotation_unfinished_{false};
 

@@ -23,7 +23,8 @@ struct RotatingPeer {
   RotatingPeer(std::uint32_t id, const tls::CertificateAuthority& old_ca,
                const tls::CertificateAuthority& new_ca) {
     EXPECT_TRUE(tls::store_ca(folder.path(), [&old_ca] { return old_ca; }));
-    keyring = *tls::Keyring::open({.node = base::NodeId(id), .folder = folder.path()}, std::time(nullptr));
+    certificate_manager = *tls::CertificateManager::open({.node = base::NodeId(id), .folder = folder.path()},
+                                                         std::time(nullptr));
     steps = {[new_ca](tls::CaSet& cas) {
                EXPECT_TRUE(cas.store_offer(new_ca));
                return cas.trust_offer(new_ca.fingerprint());
@@ -32,16 +33,17 @@ struct RotatingPeer {
              &tls::CaSet::drop_other};
     peer = std::make_unique<Peer>(
         member(id), 0,
-        gateway::PeerTransportOptions{
-            .encryption = {.keyring = keyring}, .handshake_timeout = 30s, .keepalive_timeout = 60s});
+        gateway::PeerTransportOptions{.tls_policy = {.certificate_manager = certificate_manager},
+                                      .handshake_timeout = 30s,
+                                      .keepalive_timeout = 60s});
   }
   void perform_step(std::size_t step) const {
-    EXPECT_TRUE(keyring->change_cas(steps.at(step), std::time(nullptr)));
+    EXPECT_TRUE(certificate_manager->change_cas(steps.at(step), std::time(nullptr)));
     EXPECT_TRUE(wait_until([this] { return peer->transport->renew_connections(); }));
   }
 
   TestFolder folder;
-  std::shared_ptr<tls::Keyring> keyring;
+  std::shared_ptr<tls::CertificateManager> certificate_manager;
   std::vector<std::function<tls::Result<void>(tls::CaSet&)>> steps;
   std::unique_ptr<Peer> peer;
 };

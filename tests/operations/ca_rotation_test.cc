@@ -36,12 +36,14 @@ class RotatingCluster {
     EXPECT_TRUE(tls::store_ca(folder(id), [this] { return old_ca; }));
     restart(id);
   }
-  // Simulates a restart of the node, by creating its keyring and its task anew from its TLS folder.
+  // Simulates a restart of the node, by creating its certificate manager and its task anew from its TLS
+  // folder.
   void restart(std::uint32_t id, bool allows_plaintext = false) {
-    keyrings[id] = *tls::Keyring::open({.node = base::NodeId(id), .folder = folder(id)}, fake.now_unix_s());
+    certificate_managers[id] =
+        *tls::CertificateManager::open({.node = base::NodeId(id), .folder = folder(id)}, fake.now_unix_s());
     tasks[id] = std::make_unique<CaRotation>(
         fake.node(id),
-        CaRotationSettings{.keyring = keyrings[id],
+        CaRotationSettings{.certificate_manager = certificate_managers[id],
                            .allows_plaintext = allows_plaintext,
                            .renew_peer_connections = [this] { return are_connections_renewed; }});
   }
@@ -49,7 +51,7 @@ class RotatingCluster {
     fake.remove_member(id);
     tasks.erase(id);
   }
-  [[nodiscard]] SecretRecords secrets(std::uint32_t id) { return {fake.node(id), keyrings[id]}; }
+  [[nodiscard]] SecretRecords secrets(std::uint32_t id) { return {fake.node(id), certificate_managers[id]}; }
   [[nodiscard]] Secret secret_at(std::uint32_t id, std::string_view name = "key") {
     return *secrets(id).read(name, node::ReadMode::stale);
   }
@@ -75,7 +77,8 @@ class RotatingCluster {
   void expect_members_trust_each_other() {
     for (const auto& [id, task] : tasks) {
       for (const auto& [other, other_task] : tasks) {
-        EXPECT_TRUE(keyrings[id]->cas().trusts(keyrings[other]->cas().current().fingerprint()));
+        EXPECT_TRUE(certificate_managers[id]->cas().trusts(
+            certificate_managers[other]->cas().current().fingerprint()));
       }
       EXPECT_EQ(secret_at(id).value, "hidden");
     }
@@ -85,7 +88,7 @@ class RotatingCluster {
     ASSERT_EQ(record().phase, RotationPhase::finished);
     EXPECT_EQ(record().finished_rotations, 1);
     for (const auto& [id, task] : tasks) {
-      EXPECT_FALSE(keyrings[id]->cas().trusts(old_ca.fingerprint()));
+      EXPECT_FALSE(certificate_managers[id]->cas().trusts(old_ca.fingerprint()));
       EXPECT_EQ(tls::load_ca(folder(id))->fingerprint(), record().new_ca);
       EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder(id)), {}), 2);
     }
@@ -94,7 +97,7 @@ class RotatingCluster {
 
   FakeCluster fake{3};
   const tls::CertificateAuthority old_ca = *tls::CertificateAuthority::create({}, FakeCluster::kStartTime_s);
-  std::map<std::uint32_t, std::shared_ptr<tls::Keyring>> keyrings;
+  std::map<std::uint32_t, std::shared_ptr<tls::CertificateManager>> certificate_managers;
   std::map<std::uint32_t, std::unique_ptr<CaRotation>> tasks;
   bool are_connections_renewed = true;
 
@@ -117,7 +120,7 @@ TEST(CaRotationTest, SendsTheKeyOnlyAtTheStartAndNeverWritesItToTheLog) {
   EXPECT_EQ(cluster.tasks[3]->start()->fingerprint_hex, started->fingerprint_hex);
   cluster.run();
   cluster.expect_finished();
-  EXPECT_FALSE(cluster.keyrings[3]->redeem_join_token(token.secret, std::time(nullptr)));
+  EXPECT_FALSE(cluster.certificate_managers[3]->redeem_join_token(token.secret, std::time(nullptr)));
   for (const Record& written : cluster.fake.writes()) {
     EXPECT_FALSE(written.value.contains("PRIVATE KEY") || written.value.contains("hidden")) << written.name;
   }
@@ -310,8 +313,8 @@ TEST(CaRotationTest, PausesJoinsAfterAnOfferByTheMachinesOwnClock) {
   RotatingCluster cluster;
   const std::int64_t before_s = std::time(nullptr);
   ASSERT_TRUE(cluster.tasks[1]->start());
-  EXPECT_TRUE(cluster.keyrings[2]->refuses_joins(before_s) ||
-              cluster.keyrings[2]->refuses_joins(std::time(nullptr)));
+  EXPECT_TRUE(cluster.certificate_managers[2]->refuses_joins(before_s) ||
+              cluster.certificate_managers[2]->refuses_joins(std::time(nullptr)));
 }
 
 TEST(CaRotationTest, RefusesJoinsUntilEveryMemberHasFinished) {
@@ -323,15 +326,15 @@ TEST(CaRotationTest, RefusesJoinsUntilEveryMemberHasFinished) {
   cluster.restart(2);
   cluster.run();
   for (const std::uint32_t id : {1U, 2U}) {
-    ASSERT_FALSE(cluster.keyrings[id]->cas().is_rotating());
-    EXPECT_TRUE(cluster.keyrings[id]->refuses_joins(std::time(nullptr)));
+    ASSERT_FALSE(cluster.certificate_managers[id]->cas().is_rotating());
+    EXPECT_TRUE(cluster.certificate_managers[id]->refuses_joins(std::time(nullptr)));
   }
   cluster.fake.revive(3);
   cluster.run();
   EXPECT_EQ(cluster.tasks[2]->status()->phase, RotationPhase::finished);
   (void)cluster.tasks[3]->run_once({});
-  for (const auto& [id, keyring] : cluster.keyrings) {
-    EXPECT_FALSE(keyring->refuses_joins(std::time(nullptr)));
+  for (const auto& [id, certificate_manager] : cluster.certificate_managers) {
+    EXPECT_FALSE(certificate_manager->refuses_joins(std::time(nullptr)));
   }
 }
 
@@ -361,7 +364,7 @@ TEST(CaRotationTest, MemberThatJoinedAfterTheStartNeverGetsTheKey) {
   cluster.add_machine(4);
   cluster.run();
   EXPECT_THAT(cluster.tasks[1]->status()->waiting_for, ::testing::ElementsAre(base::NodeId(4)));
-  EXPECT_FALSE(cluster.keyrings[4]->cas().is_rotating());
+  EXPECT_FALSE(cluster.certificate_managers[4]->cas().is_rotating());
   cluster.remove(4);
   cluster.run();
   cluster.expect_finished();
@@ -377,7 +380,7 @@ TEST(CaRotationTest, RestoredClusterAbandonsTheRotationAndKeepsItsSecrets) {
     cluster.fake.restore();
     cluster.run();
     EXPECT_EQ(cluster.tasks[1]->status()->phase, RotationPhase::none);
-    EXPECT_FALSE(cluster.keyrings[1]->refuses_joins(cluster.fake.now_unix_s()));
+    EXPECT_FALSE(cluster.certificate_managers[1]->refuses_joins(cluster.fake.now_unix_s()));
     ASSERT_TRUE(cluster.tasks[1]->start());
     cluster.run();
     cluster.expect_finished();

@@ -21,19 +21,19 @@ class KeyStoreTest : public ::testing::Test {
  public:
   static constexpr const char* kBackupKey = "a passphrase of some length";
 
-  // Returns a keyring with a new CA.
-  std::shared_ptr<tls::Keyring> new_keyring() {
+  // Returns a certificate manager with a new CA.
+  std::shared_ptr<tls::CertificateManager> new_certificate_manager() {
     const std::string folder = root.path() + "/" + std::to_string(++folders);
     EXPECT_TRUE(
         tls::store_ca(folder, [this] { return tls::CertificateAuthority::create({}, fake.now_unix_s()); }));
-    return *tls::Keyring::open({.node = base::NodeId(1), .folder = folder}, fake.now_unix_s());
+    return *tls::CertificateManager::open({.node = base::NodeId(1), .folder = folder}, fake.now_unix_s());
   }
   // Returns a new KeyStore, as a node has just after its process starts.
-  KeyStore open(const std::shared_ptr<tls::Keyring>& keyring, const std::string& backup_key = {},
-                bool accepts_plaintext = false) {
+  KeyStore open(const std::shared_ptr<tls::CertificateManager>& certificate_manager,
+                const std::string& backup_key = {}, bool accepts_plaintext = false) {
     return {fake.node(1),
-            {.keyring = keyring,
-             .accepts_plaintext = accepts_plaintext || !keyring,
+            {.certificate_manager = certificate_manager,
+             .accepts_plaintext = accepts_plaintext || !certificate_manager,
              .read_backup_key = [backup_key] { return backup_key; }},
             *web_push::Contact::parse("ann@example.org")};
   }
@@ -51,7 +51,7 @@ class KeyStoreTest : public ::testing::Test {
   test::TestFolder root;
   int folders = 0;
   FakeCluster fake{1};
-  std::shared_ptr<tls::Keyring> original = new_keyring();
+  std::shared_ptr<tls::CertificateManager> original = new_certificate_manager();
 };
 
 TEST_F(KeyStoreTest, TheKeysAreCreatedOnFirstUseAndSealed) {
@@ -99,7 +99,7 @@ TEST_F(KeyStoreTest, UnsealedKeysAreSealedOnceTheLeaderAcceptsOnlyTls) {
 
 TEST_F(KeyStoreTest, TheKeysSurviveACaRotation) {
   const std::string keys = keys_of(open(original));
-  CaRotation rotation(fake.node(1), {.keyring = original});
+  CaRotation rotation(fake.node(1), {.certificate_manager = original});
   ASSERT_TRUE(rotation.start());
   for (int round = 0; round < 20; ++round) {
     std::ignore = rotation.run_once({});
@@ -112,7 +112,7 @@ TEST_F(KeyStoreTest, ARestoreWithANewCaRecoversTheKeysWithTheBackupKey) {
   const std::string keys = keys_of(open(original));
   std::ignore = open(original, kBackupKey).run_once({});  // The operator sets the backup key later.
   fake.restore();
-  const auto replacement = new_keyring();
+  const auto replacement = new_certificate_manager();
   EXPECT_EQ(keys_of(open(replacement, "another passphrase, also long")), "KEYS_UNREADABLE");
 
   KeyStore store = open(replacement, kBackupKey);
@@ -131,7 +131,7 @@ TEST_F(KeyStoreTest, ANodeStoresTheRestoreCopyBeforeItsBackupEvenIfTheLeaderLack
   ASSERT_EQ(fake.record(kRestoreCopyRecord).value, "");
 
   ASSERT_TRUE(follower.prepare_for_backup());
-  EXPECT_EQ(keys_of(open(new_keyring(), kBackupKey)), keys);
+  EXPECT_EQ(keys_of(open(new_certificate_manager(), kBackupKey)), keys);
 }
 
 TEST_F(KeyStoreTest, PreparingForABackupCreatesNoKeysAndSucceedsIfTheLeaderStoresTheCopyFirst) {
@@ -154,7 +154,7 @@ TEST_F(KeyStoreTest, LostKeysAreReplacedOnlyOnRequestAndNeverDuringACaRotation) 
   const std::string lost = keys_of(open(original, kBackupKey));
   fake.restore();
   EXPECT_EQ(open(original).replace_if_unreadable(), false);
-  const auto replacement = new_keyring();
+  const auto replacement = new_certificate_manager();
   KeyStore store = open(replacement);
   std::ignore = store.run_once({});
   EXPECT_EQ(store.state(), KeyStore::State::unreadable);

@@ -25,13 +25,13 @@ constexpr std::int64_t kOneHour_s = 3'600;
 constexpr std::int64_t kOneDay_s = 86'400;
 constexpr const char* kCertifiedDomain = "chat.example.org";
 
-// Three nodes, each with a keyring and a task, and the ACME server that they use.
+// Three nodes, each with a certificate manager and a task, and the ACME server that they use.
 class AcmeCluster {
  public:
   struct Node {
     PublicCertificateSettings settings{
         .directory_url = acme::FakeServer::kDirectory, .domain = kCertifiedDomain, .answers_http = true};
-    std::shared_ptr<tls::Keyring> keyring;
+    std::shared_ptr<tls::CertificateManager> certificate_manager;
     std::unique_ptr<SecretRecords> secrets;
     std::unique_ptr<RestoreGuard> guard;
     std::unique_ptr<PublicCertificateTask> task;  // Null if the node does not use ACME.
@@ -44,7 +44,8 @@ class AcmeCluster {
     // ACME has the expected answer.
     server.validate = [this](const std::string&, const std::string& token, const std::string& expected) {
       return std::ranges::all_of(nodes_, [&](const Node& each) {
-        return !each.is_alive || !each.task || each.keyring->http_challenge_response(token) == expected;
+        return !each.is_alive || !each.task ||
+               each.certificate_manager->http_challenge_response(token) == expected;
       });
     };
     create_ca();
@@ -63,12 +64,13 @@ class AcmeCluster {
     cluster.revive(id);
     Node& restarted = node(id);
     restarted.is_alive = true;
-    restarted.keyring = tls::Keyring::open({.node = base::NodeId(id), .folder = ca_folder_}, now()).value();
-    restarted.secrets = std::make_unique<SecretRecords>(cluster.node(id), restarted.keyring);
+    restarted.certificate_manager =
+        tls::CertificateManager::open({.node = base::NodeId(id), .folder = ca_folder_}, now()).value();
+    restarted.secrets = std::make_unique<SecretRecords>(cluster.node(id), restarted.certificate_manager);
     restarted.guard = std::make_unique<RestoreGuard>(cluster.node(id));
     restarted.task =
         std::make_unique<PublicCertificateTask>(restarted.settings, cluster.node(id), *restarted.secrets,
-                                                *restarted.guard, *restarted.keyring, server);
+                                                *restarted.guard, *restarted.certificate_manager, server);
   }
   void restart_all(const std::function<void(PublicCertificateSettings&)>& edit = [](auto&) {}) {
     for (std::uint32_t id = 1; id <= 3; ++id) {
@@ -111,7 +113,7 @@ class AcmeCluster {
   [[nodiscard]] bool presents_newest() const {
     return !server.issued.empty() && std::ranges::all_of(nodes_, [this](const Node& each) {
       return !each.is_alive || !each.task ||
-             each.keyring->for_clients().certificate_info().expires_unix_s ==
+             each.certificate_manager->for_clients().certificate_info().expires_unix_s ==
                  server.issued.back() + server.lifetime_s;
     });
   }
@@ -448,10 +450,10 @@ TEST_F(PublicCertificate, FollowsAChangedDomainAndKeepsTheFormerCertificate) {
   obtain_first();
   restart_all([](auto& settings) { settings.domain = "talk.example.org"; });
   run();
-  EXPECT_TRUE(node(3).keyring->for_clients().is_valid_for_host("talk.example.org"));
+  EXPECT_TRUE(node(3).certificate_manager->for_clients().is_valid_for_host("talk.example.org"));
   restart_all([](auto& settings) { settings.domain = kCertifiedDomain; });
   run();
-  EXPECT_TRUE(node(3).keyring->for_clients().is_valid_for_host(kCertifiedDomain));
+  EXPECT_TRUE(node(3).certificate_manager->for_clients().is_valid_for_host(kCertifiedDomain));
   EXPECT_EQ(server.issued.size(), 2U);
 }
 

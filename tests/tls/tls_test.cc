@@ -85,11 +85,14 @@ TEST_F(TlsTest, NodeRenewsCertificateIssuedUnderWrongClock) {
   const testing::TempFolder folder;
   ASSERT_TRUE(store_ca(folder.path(), [this] { return ca_; }));
   for (const int days : {-100, 100}) {
-    const auto keyring = *Keyring::open({.node = kNode, .folder = folder.path()}, now_s_ + days * kDay_s);
-    EXPECT_FALSE(TlsPair(keyring->for_peers(), keyring->for_peers()).handshake_succeeded);
-    ASSERT_TRUE(keyring->refresh(now_s_));
-    EXPECT_TRUE(TlsPair(keyring->for_peers(), keyring->for_peers()).handshake_succeeded);
-    EXPECT_TRUE(TlsPair(keyring->for_clients(), client_context_).handshake_succeeded);
+    const auto certificate_manager =
+        *CertificateManager::open({.node = kNode, .folder = folder.path()}, now_s_ + days * kDay_s);
+    EXPECT_FALSE(
+        TlsPair(certificate_manager->for_peers(), certificate_manager->for_peers()).handshake_succeeded);
+    ASSERT_TRUE(certificate_manager->refresh(now_s_));
+    EXPECT_TRUE(
+        TlsPair(certificate_manager->for_peers(), certificate_manager->for_peers()).handshake_succeeded);
+    EXPECT_TRUE(TlsPair(certificate_manager->for_clients(), client_context_).handshake_succeeded);
   }
 }
 
@@ -133,18 +136,18 @@ TEST_F(TlsTest, SuccessorHasAnotherKeyAndTheSameNameConstraints) {
   EXPECT_TRUE(CertificateAuthority::create({}, now_s_)->create_successor(now_s_).may_certify("example.com"));
 }
 
-class KeyringTest : public TlsTest {
+class CertificateManagerTest : public TlsTest {
  protected:
-  KeyringTest() {
+  CertificateManagerTest() {
     EXPECT_TRUE(store_ca(folder_, [this] { return ca_; }));
   }
 
-  [[nodiscard]] std::shared_ptr<Keyring> open_keyring() const {
-    return *Keyring::open({.node = kNode,
-                           .folder = folder_,
-                           .hosts = {"192.0.2.1", "node4.example.org"},
-                           .web_app_host = "chat.example.com"},
-                          now_s_);
+  [[nodiscard]] std::shared_ptr<CertificateManager> open_certificate_manager() const {
+    return *CertificateManager::open({.node = kNode,
+                                      .folder = folder_,
+                                      .hosts = {"192.0.2.1", "node4.example.org"},
+                                      .web_app_host = "chat.example.com"},
+                                     now_s_);
   }
   [[nodiscard]] std::set<std::string> file_names() const {
     std::set<std::string> names;
@@ -159,66 +162,68 @@ class KeyringTest : public TlsTest {
   const CertificateAuthority other_ca_ = *CertificateAuthority::create({}, now_s_);
 };
 
-TEST_F(KeyringTest, PublicCertificateIsPresentedOnlyForItsName) {
-  const auto keyring = open_keyring();
-  EXPECT_EQ(keyring->problem().kind, ProblemKind::wrong_name);
+TEST_F(CertificateManagerTest, PublicCertificateIsPresentedOnlyForItsName) {
+  const auto certificate_manager = open_certificate_manager();
+  EXPECT_EQ(certificate_manager->problem().kind, ProblemKind::wrong_name);
   const Credential issued = other_ca_.issue_certificate({}, {"chat.example.com"}, now_s_ - kDay_s);
   const Credential chain{issued.chain_pem + other_ca_.credential().chain_pem, issued.key_pem};
-  EXPECT_FALSE(keyring->set_public_certificate("wrong.example.com", chain, now_s_));
-  ASSERT_TRUE(keyring->set_public_certificate("chat.example.com", chain, now_s_));
-  ASSERT_TRUE(keyring->set_challenge_certificate(
+  EXPECT_FALSE(certificate_manager->set_public_certificate("wrong.example.com", chain, now_s_));
+  ASSERT_TRUE(certificate_manager->set_public_certificate("chat.example.com", chain, now_s_));
+  ASSERT_TRUE(certificate_manager->set_challenge_certificate(
       "chat.example.com", ca_.issue_certificate({}, {"challenge.example.org"}, now_s_)));
-  EXPECT_EQ(keyring->problem().kind, ProblemKind::none);
-  EXPECT_EQ(keyring->for_clients().certificate_info().expires_unix_s, now_s_ + 89 * kDay_s);
+  EXPECT_EQ(certificate_manager->problem().kind, ProblemKind::none);
+  EXPECT_EQ(certificate_manager->for_clients().certificate_info().expires_unix_s, now_s_ + 89 * kDay_s);
 
-  ASSERT_TRUE(keyring->refresh(now_s_ + kDay_s));  // Renews the node's own certificate.
+  ASSERT_TRUE(certificate_manager->refresh(now_s_ + kDay_s));  // Renews the node's own certificate.
   const Context browser = Context::for_client({.authorities_pem = other_ca_.credential().chain_pem});
-  EXPECT_TRUE(TlsPair(keyring->for_clients(), browser, "Chat.Example.com").handshake_succeeded);
+  EXPECT_TRUE(TlsPair(certificate_manager->for_clients(), browser, "Chat.Example.com").handshake_succeeded);
   for (const char* host : {"192.0.2.1", "node4.example.org"}) {
-    EXPECT_TRUE(TlsPair(keyring->for_clients(), client_context_, host).handshake_succeeded) << host;
+    EXPECT_TRUE(TlsPair(certificate_manager->for_clients(), client_context_, host).handshake_succeeded)
+        << host;
   }
-  ASSERT_TRUE(keyring->refresh(now_s_ + 90 * kDay_s));
-  EXPECT_TRUE(keyring->problem().text.starts_with("the public certificate for chat.example.com has expired"));
+  ASSERT_TRUE(certificate_manager->refresh(now_s_ + 90 * kDay_s));
+  EXPECT_TRUE(certificate_manager->problem().text.starts_with(
+      "the public certificate for chat.example.com has expired"));
 }
 
-TEST_F(KeyringTest, TokenWithPayloadCanBeRedeemedAgainOnlyByTheSameMachine) {
-  const auto keyring = open_keyring();
+TEST_F(CertificateManagerTest, TokenWithPayloadCanBeRedeemedAgainOnlyByTheSameMachine) {
+  const auto certificate_manager = open_certificate_manager();
   const std::string first(kJoinClaimBytes, '1');
   const std::string second(kJoinClaimBytes, '2');
   const std::string secret = create_join_token(folder_, now_s_, "settings")->secret;
   for (int attempt = 0; attempt < 2; ++attempt) {
-    EXPECT_EQ(keyring->redeem_join_token(secret + first, now_s_),
+    EXPECT_EQ(certificate_manager->redeem_join_token(secret + first, now_s_),
               ca_.to_pem_with_key() + "PAYLOAD 8\nsettings");
   }
-  EXPECT_FALSE(keyring->redeem_join_token(secret + second, now_s_));
-  EXPECT_FALSE(keyring->redeem_join_token(secret, now_s_));
-  EXPECT_FALSE(keyring->redeem_join_token(secret + first, now_s_ + 2 * kJoinTokenLifetime_s));
+  EXPECT_FALSE(certificate_manager->redeem_join_token(secret + second, now_s_));
+  EXPECT_FALSE(certificate_manager->redeem_join_token(secret, now_s_));
+  EXPECT_FALSE(certificate_manager->redeem_join_token(secret + first, now_s_ + 2 * kJoinTokenLifetime_s));
   EXPECT_FALSE(create_join_token(folder_, now_s_, std::string(kMaxJoinPayloadBytes + 1, 'x')));
 }
 
-TEST_F(KeyringTest, RequestWithoutClaimOrTokenWithoutPayloadGetsOnlyTheCaOnce) {
-  const auto keyring = open_keyring();
+TEST_F(CertificateManagerTest, RequestWithoutClaimOrTokenWithoutPayloadGetsOnlyTheCaOnce) {
+  const auto certificate_manager = open_certificate_manager();
   for (const std::string& request :
        {create_join_token(folder_, now_s_, "settings")->secret,
         create_join_token(folder_, now_s_)->secret + std::string(kJoinClaimBytes, '1')}) {
-    EXPECT_EQ(keyring->redeem_join_token(request, now_s_), ca_.to_pem_with_key());
-    EXPECT_FALSE(keyring->redeem_join_token(request, now_s_));
+    EXPECT_EQ(certificate_manager->redeem_join_token(request, now_s_), ca_.to_pem_with_key());
+    EXPECT_FALSE(certificate_manager->redeem_join_token(request, now_s_));
   }
 }
 
-TEST_F(KeyringTest, NodesConnectIfTheyAreAtMostOneStepOfARotationApart) {
-  const auto keyring = open_keyring();
+TEST_F(CertificateManagerTest, NodesConnectIfTheyAreAtMostOneStepOfARotationApart) {
+  const auto certificate_manager = open_certificate_manager();
   const std::string& fingerprint = other_ca_.fingerprint();
-  ASSERT_TRUE(keyring->store_offered_ca(other_ca_, now_s_));
-  std::vector<Context> steps = {keyring->for_peers()};
+  ASSERT_TRUE(certificate_manager->store_offered_ca(other_ca_, now_s_));
+  std::vector<Context> steps = {certificate_manager->for_peers()};
   for (const auto& step : std::initializer_list<std::function<Result<void>(CaSet&)>>{
            [&](CaSet& cas) { return cas.trust_offer(fingerprint); },
            [&](CaSet& cas) { return cas.switch_to(fingerprint); }, &CaSet::drop_other}) {
-    EXPECT_TRUE(keyring->refuses_joins(now_s_));
-    ASSERT_TRUE(keyring->change_cas(step, now_s_));
-    steps.push_back(keyring->for_peers());
+    EXPECT_TRUE(certificate_manager->refuses_joins(now_s_));
+    ASSERT_TRUE(certificate_manager->change_cas(step, now_s_));
+    steps.push_back(certificate_manager->for_peers());
   }
-  EXPECT_FALSE(keyring->refuses_joins(now_s_));
+  EXPECT_FALSE(certificate_manager->refuses_joins(now_s_));
   for (std::size_t server = 0; server < steps.size(); ++server) {
     for (std::size_t client = 0; client < steps.size(); ++client) {
       EXPECT_EQ(TlsPair(steps[server], steps[client]).handshake_succeeded,
@@ -235,7 +240,7 @@ TEST_F(KeyringTest, NodesConnectIfTheyAreAtMostOneStepOfARotationApart) {
 
 // Switching to a new CA writes three files. Each round builds the TLS folder as a crash would leave it after
 // 0, 1, 2 or 3 of those writes.
-TEST_F(KeyringTest, SwitchCanBeCompletedAfterACrashBetweenItsWrites) {
+TEST_F(CertificateManagerTest, SwitchCanBeCompletedAfterACrashBetweenItsWrites) {
   const std::vector<std::pair<std::string, std::string>> writes = {
       {folder_ + "/previous-authority.pem", ca_.to_pem_with_key()},
       {ca_key_file(folder_), other_ca_.credential().key_pem},

@@ -18,7 +18,7 @@ std::size_t EncodedMessageCache::EntryBytes::operator()(const Entry& entry) cons
 }
 
 std::size_t EncodedMessageCache::write(Store& store, MessageId id, AccountId viewer, OnMiss on_miss,
-                                       MessageWriter& writer) {
+                                       MessagePageWriter& writer) {
   if (const Entry* const cached = entries_.find(id);
       cached != nullptr && (!cached->conditions || are_met(*cached->conditions, store, viewer))) {
     write(*cached, viewer, writer);
@@ -51,7 +51,7 @@ std::size_t EncodedMessageCache::write(Store& store, MessageId id, AccountId vie
   return page_bytes;
 }
 
-void EncodedMessageCache::write(const Entry& entry, AccountId viewer, MessageWriter& writer) {
+void EncodedMessageCache::write(const Entry& entry, AccountId viewer, MessagePageWriter& writer) {
   const std::string_view bytes = entry.bytes;
   writer.add(bytes.substr(0, entry.encoded_bytes),
              viewer == entry.sender ? bytes.substr(entry.encoded_bytes) : std::string_view());

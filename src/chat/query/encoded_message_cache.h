@@ -26,7 +26,7 @@ class EncodedMessageCache {
   enum class OnMiss : std::uint8_t { add, bypass };
 
   // Passes the message to `writer`, as `viewer` sees it. Returns its Message::size_bytes().
-  std::size_t write(Store& store, MessageId id, AccountId viewer, OnMiss on_miss, MessageWriter& writer);
+  std::size_t write(Store& store, MessageId id, AccountId viewer, OnMiss on_miss, MessagePageWriter& writer);
 
   // Call this when a row of the message has changed. It also invalidates the messages that quote this one.
   void invalidate(MessageId id);
@@ -60,7 +60,7 @@ class EncodedMessageCache {
 
   [[nodiscard]] bool are_met(const Conditions& conditions, Store& store, AccountId viewer);
   [[nodiscard]] Conditions conditions_of(const MessageDetails& details, Store& store);
-  static void write(const Entry& entry, AccountId viewer, MessageWriter& writer);
+  static void write(const Entry& entry, AccountId viewer, MessagePageWriter& writer);
 
   BoundedCache<MessageId, Entry, std::hash<MessageId>, EntryBytes> entries_{kBytesPerGeneration};
   BoundedCache<MessageId, Quoted> quoted_{kQuotedPerGeneration};

@@ -1,4 +1,4 @@
-// MessageWriter receives the messages of a page from Reader::write_messages(). It lets the Reader cache
+// MessagePageWriter receives the messages of a page from Reader::write_messages(). It lets the Reader cache
 // messages in the caller's wire format, without knowing that format. Used on the thread of the Reader.
 #pragma once
 
@@ -9,9 +9,9 @@
 
 namespace parley::chat {
 
-class MessageWriter {
+class MessagePageWriter {
  public:
-  virtual ~MessageWriter() = default;
+  virtual ~MessagePageWriter() = default;
 
   // Returns the encoding of `message`. The Reader has cleared the message's request id, and passes it to
   // add() instead.

@@ -31,7 +31,7 @@
 
 namespace parley::chat {
 
-class MessageWriter;  // Defined in chat/query/message_page_writer.h.
+class MessagePageWriter;  // Defined in chat/query/message_page_writer.h.
 
 struct SessionInfo {
   AccountId account;
@@ -159,7 +159,7 @@ class Reader {
   // Like messages(), but passes the messages to `writer` and leaves the result's `items` empty. This is much
   // faster for messages that were listed recently.
   [[nodiscard]] base::Result<MessagePage> write_messages(AccountId caller, const MessageQuery& query,
-                                                         MessageWriter& writer);
+                                                         MessagePageWriter& writer);
   [[nodiscard]] base::Result<Page<ConversationSummary>> conversations(AccountId caller,
                                                                       const PageRequest& page);
   [[nodiscard]] base::Result<UnreadPage> unread_counts(AccountId caller, const PageRequest& page);

@@ -98,7 +98,7 @@ base::Result<MessagePage> Reader::messages(AccountId caller, const MessageQuery&
 }
 
 base::Result<MessagePage> Reader::write_messages(AccountId caller, const MessageQuery& query,
-                                                 MessageWriter& writer) {
+                                                 MessagePageWriter& writer) {
   using enum EncodedMessageCache::OnMiss;
   // Add only the messages of a first page to the cache. Otherwise a client that pages through a long history
   // would evict the newest messages of all conversations.

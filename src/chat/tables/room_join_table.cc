@@ -8,16 +8,16 @@
 
 namespace parley::chat {
 
-void JoinTable::insert_notice(RoomId room, Position position, std::int64_t at_unix_ms,
-                              std::vector<AccountId> accounts) {
+void RoomJoinTable::insert_notice(RoomId room, Position position, std::int64_t at_unix_ms,
+                                  std::vector<AccountId> accounts) {
   const std::size_t count = accounts.size();
   accounts.resize(std::min(count, kMaxAccountsInSummary));
   sql_.execute("INSERT INTO join_notice VALUES (?, ?, ?, ?, ?)", room, position, at_unix_ms, count,
                SqlBlob{encode_ids(accounts)});
 }
 
-std::vector<JoinNotice> JoinTable::notices_between(RoomId room, Position after, Position before,
-                                                   std::size_t limit) {
+std::vector<JoinNotice> RoomJoinTable::notices_between(RoomId room, Position after, Position before,
+                                                       std::size_t limit) {
   struct Row {
     Position position;
     std::int64_t at_unix_ms = 0;
@@ -35,16 +35,16 @@ std::vector<JoinNotice> JoinTable::notices_between(RoomId room, Position after, 
   return notices;
 }
 
-void JoinTable::put_pending(const PendingJoin& join) {
+void RoomJoinTable::put_pending(const PendingJoin& join) {
   sql_.execute("INSERT OR REPLACE INTO pending_join VALUES (?, ?, ?)", join.room, join.account,
                join.is_invited);
 }
 
-void JoinTable::erase_pending(const PendingJoin& join) {
+void RoomJoinTable::erase_pending(const PendingJoin& join) {
   sql_.execute("DELETE FROM pending_join WHERE room = ? AND account = ?", join.room, join.account);
 }
 
-std::vector<PendingJoin> JoinTable::first_pending(std::size_t limit) {
+std::vector<PendingJoin> RoomJoinTable::first_pending(std::size_t limit) {
   return sql_.all<PendingJoin>("SELECT * FROM pending_join ORDER BY room, account LIMIT ?", limit);
 }
 

@@ -1,6 +1,6 @@
-// JoinTable holds the notices of past joins, and the joins of new accounts that a task has yet to carry out.
-// The tables exist from state format 5 on.
-// Private to chat, and used only on the thread that owns the Store.
+// RoomJoinTable holds the notices of past joins, and the joins of new accounts that a task has yet to carry
+// out. The tables exist from state format 5 on. Private to chat, and used only on the thread that owns the
+// Store.
 #pragma once
 
 #include <vector>
@@ -18,9 +18,9 @@ struct PendingJoin {
   bool is_invited = false;
 };
 
-class JoinTable {
+class RoomJoinTable {
  public:
-  JoinTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::fifth) {}
+  RoomJoinTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::fifth) {}
 
   void insert_notice(RoomId room, Position position, std::int64_t at_unix_ms,
                      std::vector<AccountId> accounts);

@@ -189,7 +189,7 @@ struct Store {
   DeferredChangeTable deferred_changes;
   ThreadTable threads;
   PreferenceTable preferences;
-  JoinTable joins;
+  RoomJoinTable joins;
   RecordTable records;
   BotTable bots;
   HookTable hooks;

@@ -361,7 +361,7 @@ void add_cluster_commands(Command& program) {
       node_id_argument(args, Arity::optional, "The id of the new leader (default: the most suitable node)")};
   handing_over.options = {data};
   set_handler(handing_over, bind_args(transfer_leadership, args));
-  add_invite_command(cluster);
+  add_cluster_invite_command(cluster);
   add_doctor_command(cluster);
   add_may_restart_command(cluster);
   add_file_store_command(cluster);

@@ -47,7 +47,7 @@ ExitCode print_join_line(CliContext& context, const InviteMachineArgs& args) {
 
 }  // namespace
 
-void add_invite_command(Command& cluster) {
+void add_cluster_invite_command(Command& cluster) {
   const auto args = std::make_shared<InviteMachineArgs>();
   Command& command =
       add_command(cluster, "invite", "Print the line with which another machine joins this cluster",

@@ -45,7 +45,7 @@ void add_rate_limits_command(Command& admin, const std::string& data);
 void add_doctor_command(Command& cluster);
 void add_file_store_command(Command& cluster);
 void add_may_restart_command(Command& cluster);
-void add_invite_command(Command& cluster);
+void add_cluster_invite_command(Command& cluster);
 void add_backup_command(Command& cluster);
 void add_cluster_export_command(Command& cluster);
 void add_scheduled_backup_commands(Command& cluster);

@@ -130,8 +130,8 @@ base::Result<base::NodeId> choose_invited_id(const LocalNode& node, const NodeSt
 
 }  // namespace
 
-base::Result<Invitation> invite_machine(const std::string& settings_file, base::NodeId node,
-                                        const std::stop_token& stop) {
+base::Result<MachineInvitation> invite_machine(const std::string& settings_file, base::NodeId node,
+                                               const std::stop_token& stop) {
   const auto settings = read_inviter_settings(settings_file);
   if (!settings) {
     return std::unexpected(settings.error());
@@ -162,12 +162,12 @@ base::Result<Invitation> invite_machine(const std::string& settings_file, base::
     return refusal("AUTHORITY", token.error());
   }
   const std::uint16_t http_port = listen_address_of(*settings, "http").port;
-  Invitation invitation{.line = {.inviter = *inviter,
-                                 .token = *token,
-                                 .node = *id,
-                                 .expires_unix_s = now + tls::kJoinTokenLifetime_s,
-                                 .http_port = http_port == 0 ? std::uint16_t{8080} : http_port,
-                                 .cluster_tag = cluster_tag_of(state->cluster_id)}};
+  MachineInvitation invitation{.line = {.inviter = *inviter,
+                                        .token = *token,
+                                        .node = *id,
+                                        .expires_unix_s = now + tls::kJoinTokenLifetime_s,
+                                        .http_port = http_port == 0 ? std::uint16_t{8080} : http_port,
+                                        .cluster_tag = cluster_tag_of(state->cluster_id)}};
   if (inviter->is_loopback()) {
     invitation.warnings.push_back(
         {"LOOPBACK",

@@ -11,14 +11,14 @@
 
 namespace parley::cli::setup {
 
-struct Invitation {
+struct MachineInvitation {
   JoinLine line;
   std::vector<Warning> warnings;
 };
 
 // Creates the join line for one new machine, as `parley cluster invite` prints it. The machine gets the id
 // `node`, or a newly reserved id if `node` is none.
-[[nodiscard]] base::Result<Invitation> invite_machine(const std::string& settings_file, base::NodeId node,
-                                                      const std::stop_token& stop);
+[[nodiscard]] base::Result<MachineInvitation> invite_machine(const std::string& settings_file,
+                                                             base::NodeId node, const std::stop_token& stop);
 
 }  // namespace parley::cli::setup

@@ -1,4 +1,4 @@
-// Encryption describes whether a node's ports use TLS, and whether they still accept plaintext.
+// TlsPolicy describes whether a node's ports use TLS, and whether they still accept plaintext.
 #pragma once
 
 #include <memory>
@@ -7,11 +7,11 @@
 
 namespace parley::gateway {
 
-struct Encryption {
-  std::shared_ptr<const tls::Keyring> keyring;  // Null if TLS is not configured.
-  bool allows_plaintext = false;                // The setting `insecure`. Also used to migrate to TLS.
+struct TlsPolicy {
+  std::shared_ptr<const tls::CertificateManager> certificate_manager;  // Null if TLS is not configured.
+  bool allows_plaintext = false;  // The setting `insecure`. Also used to migrate to TLS.
 
-  [[nodiscard]] bool requires_tls() const { return keyring && !allows_plaintext; }
+  [[nodiscard]] bool requires_tls() const { return certificate_manager && !allows_plaintext; }
 };
 
 }  // namespace parley::gateway

@@ -104,9 +104,9 @@ std::optional<std::string> InboundPeerConnection::process_hello(const node::Hell
   }
   // Refuse new nodes during a CA rotation. A node without a cluster id is new, unless it is a listed peer,
   // such as a member that has lost its data.
-  if (const auto& keyring = context_.options.encryption.keyring;
-      keyring && !hello.has_cluster_id() && !context_.listed_peers.contains(hello.self.id) &&
-      keyring->refuses_joins(std::time(nullptr))) {
+  if (const auto& certificate_manager = context_.options.tls_policy.certificate_manager;
+      certificate_manager && !hello.has_cluster_id() && !context_.listed_peers.contains(hello.self.id) &&
+      certificate_manager->refuses_joins(std::time(nullptr))) {
     std::string reason =
         "the cluster's CA is being rotated; wait until that has finished, and then fetch the new CA with a "
         "new join token";

@@ -17,7 +17,7 @@ OutboundPeerConnection::OutboundPeerConnection(PeerContext& context, std::shared
       address_(std::move(address)),
       host_(std::move(host)),
       port_(port),
-      uses_tls_(context.options.encryption.requires_tls()) {}
+      uses_tls_(context.options.tls_policy.requires_tls()) {}
 
 OutboundPeerConnection::~OutboundPeerConnection() {
   if (wire_) {
@@ -59,7 +59,7 @@ void OutboundPeerConnection::on_connected() {
     return;
   }
   if (uses_tls_) {
-    connecting_->connect_tls(context_.options.encryption.keyring->for_peers());
+    connecting_->connect_tls(context_.options.tls_policy.certificate_manager->for_peers());
     own_ca_ = connecting_->tls()->own_ca_fingerprint();
     continue_tls_handshake();
   } else {
@@ -119,8 +119,9 @@ void OutboundPeerConnection::abort() {
 }
 
 bool OutboundPeerConnection::has_outdated_certificates() const {
-  return !own_ca_.empty() && (own_ca_ != context_.options.encryption.keyring->cas().current().fingerprint() ||
-                              context_.is_retired_ca(peer_ca_));
+  return !own_ca_.empty() &&
+         (own_ca_ != context_.options.tls_policy.certificate_manager->cas().current().fingerprint() ||
+          context_.is_retired_ca(peer_ca_));
 }
 
 std::shared_ptr<OutboundPeerConnection> OutboundPeerConnection::create_replacement() const {
@@ -193,7 +194,7 @@ void OutboundPeerConnection::on_end(const WireEndReason& end) {
   const auto self = shared_from_this();
   wire_.reset();
   const bool is_first_try = !uses_grpc_ && !uses_tls_ && !is_established_;
-  if (is_first_try && end.needs_tls && context_.options.encryption.keyring) {
+  if (is_first_try && end.needs_tls && context_.options.tls_policy.certificate_manager) {
     uses_tls_ = true;
     connect();
   } else if (is_first_try && end.needs_grpc) {

@@ -35,7 +35,7 @@ PeerPort::PeerPort(PeerContext& context)
            .response_budget = std::make_shared<service::ResponseBudget>(kPeerPortResponseBudgetBytes),
            .on_peer = [this](std::unique_ptr<Socket> socket,
                              std::string_view first_bytes) { accept_peer(std::move(socket), first_bytes); },
-           .encryption = context.options.encryption}) {}
+           .tls_policy = context.options.tls_policy}) {}
 
 PeerPort::~PeerPort() = default;
 

@@ -57,7 +57,7 @@ std::string PeerContext::encoded_hello() const {
 }
 
 bool PeerContext::is_retired_ca(const std::string& fingerprint) const {
-  return !fingerprint.empty() && !options.encryption.keyring->cas().trusts(fingerprint);
+  return !fingerprint.empty() && !options.tls_policy.certificate_manager->cas().trusts(fingerprint);
 }
 
 struct PeerTransport::State {

@@ -22,7 +22,7 @@ class EventLoop;
 
 struct PeerTransportOptions {
   base::Address listen;  // With port 0, the system chooses the port.
-  Encryption encryption;
+  TlsPolicy tls_policy;
   // Limits for the queue of one link, so that a frozen peer cannot exhaust memory. Beyond them, send() fails.
   std::size_t max_queued_messages = 65'536;
   std::size_t max_queued_size_bytes = 32UL * 1024 * 1024;
@@ -53,10 +53,10 @@ class PeerTransport : public node::Transport {
 
   [[nodiscard]] std::uint16_t port() const;
 
-  // Applies a change of the keyring's CAs to the open connections. Closes the inbound ones whose other end
-  // has a certificate from a CA that is no longer trusted. Replaces each outgoing connection that uses
-  // outdated certificates with a new one (see PeerLink::renew_connection()). Returns true if no connection is
-  // left to replace; call it again until then. Waits for the network thread.
+  // Applies a change of the certificate manager's CAs to the open connections. Closes the inbound ones whose
+  // other end has a certificate from a CA that is no longer trusted. Replaces each outgoing connection that
+  // uses outdated certificates with a new one (see PeerLink::renew_connection()). Returns true if no
+  // connection is left to replace; call it again until then. Waits for the network thread.
   [[nodiscard]] bool renew_connections();
 
   void start(node::Hello hello, node::PeerHandler& handler) override;

@@ -61,7 +61,8 @@ std::optional<std::string> HttpsRedirect::https_url(const Request& request) cons
   const std::string& name = address->host_port.host;
   // A name with a leading dot must not count as certified: OpenSSL would match it against any subdomain in
   // the certificate.
-  const bool is_certified = !name.starts_with('.') && keyring_->for_clients().is_valid_for_host(name);
+  const bool is_certified =
+      !name.starts_with('.') && certificate_manager_->for_clients().is_valid_for_host(name);
   if (!is_certified && !OriginPolicy({}).is_allowed_host(host)) {
     return std::nullopt;
   }

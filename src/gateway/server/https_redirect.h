@@ -24,9 +24,9 @@ namespace parley::gateway {
 class HttpsRedirect final : public RequestHandler {
  public:
   // `on_refused` receives the client's address for each request that handle() does not redirect.
-  HttpsRedirect(std::shared_ptr<const tls::Keyring> keyring,
+  HttpsRedirect(std::shared_ptr<const tls::CertificateManager> certificate_manager,
                 std::function<void(const std::string&)> on_refused)
-      : keyring_(std::move(keyring)), on_refused_(std::move(on_refused)) {}
+      : certificate_manager_(std::move(certificate_manager)), on_refused_(std::move(on_refused)) {}
 
   // Returns true if a connection that begins with these bytes can be redirected. Other connections are
   // refused before their request is read.
@@ -47,7 +47,7 @@ class HttpsRedirect final : public RequestHandler {
  private:
   [[nodiscard]] std::optional<std::string> https_url(const Request& request) const;
 
-  const std::shared_ptr<const tls::Keyring> keyring_;
+  const std::shared_ptr<const tls::CertificateManager> certificate_manager_;
   const std::function<void(const std::string&)> on_refused_;
 };
 

@@ -13,9 +13,10 @@ constexpr std::size_t kMaxWaitingJoinRequests = 256;
 
 }  // namespace
 
-JoinTokenRedeemer::JoinTokenRedeemer(EventLoop& loop, std::shared_ptr<const tls::Keyring> keyring)
+JoinTokenRedeemer::JoinTokenRedeemer(EventLoop& loop,
+                                     std::shared_ptr<const tls::CertificateManager> certificate_manager)
     : loop_(loop),
-      keyring_(std::move(keyring)),
+      certificate_manager_(std::move(certificate_manager)),
       queue_("join-tokens", kMaxWaitingJoinRequests),
       thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
@@ -33,7 +34,7 @@ void JoinTokenRedeemer::run(const std::stop_token& stop) {
     if (job.cancellation.stop_requested()) {
       continue;
     }
-    auto result = keyring_->redeem_join_token(job.request, std::time(nullptr));
+    auto result = certificate_manager_->redeem_join_token(job.request, std::time(nullptr));
     loop_.post([on_result = std::move(job.on_result), result = std::move(result)]() mutable {
       on_result(std::move(result));
     });

@@ -29,7 +29,7 @@ class JoinTokenRedeemer {
   };
 
   // `loop` must outlive this object.
-  JoinTokenRedeemer(EventLoop& loop, std::shared_ptr<const tls::Keyring> keyring);
+  JoinTokenRedeemer(EventLoop& loop, std::shared_ptr<const tls::CertificateManager> certificate_manager);
   // Drops the waiting jobs, and waits for the running one.
   ~JoinTokenRedeemer();
   JoinTokenRedeemer(const JoinTokenRedeemer&) = delete;
@@ -42,7 +42,7 @@ class JoinTokenRedeemer {
   void run(const std::stop_token& stop);
 
   EventLoop& loop_;
-  const std::shared_ptr<const tls::Keyring> keyring_;
+  const std::shared_ptr<const tls::CertificateManager> certificate_manager_;
   base::BoundedQueue<Job, base::Consumers::multiple> queue_;
   std::jthread thread_;
 };

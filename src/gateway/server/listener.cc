@@ -119,7 +119,7 @@ struct Listener::State {
   asio::steady_timer timer;
   std::vector<char> scratch = std::vector<char>(kScratchBytes);
   ConnectionContext context;
-  const Encryption encryption;
+  const TlsPolicy tls_policy;
   std::shared_ptr<TlsAcceptor> tls_acceptor;             // Null if TLS is not configured.
   std::optional<HttpsRedirect> redirect;                 // Set only for client ports with TLS.
   std::optional<JoinTokenRedeemer> join_token_redeemer;  // Set only for the peer port with TLS.
@@ -156,15 +156,16 @@ Listener::State::State(EventLoop& the_loop, RequestHandler& handler, Options opt
                     switch_protocol(std::move(accepted), protocol, first_bytes);
                   },
               .response_budget = std::move(options.response_budget)},
-      encryption(std::move(options.encryption)),
+      tls_policy(std::move(options.tls_policy)),
       connection_limit(effective_connection_limit(options.limits.max_connections)) {
-  if (encryption.keyring) {
+  if (tls_policy.certificate_manager) {
     tls_acceptor = std::make_shared<TlsAcceptor>(
         context,
         TlsAcceptor::Callbacks{
             .get_tls_context =
                 [this] {
-                  return on_peer ? encryption.keyring->for_peers() : encryption.keyring->for_clients();
+                  return on_peer ? tls_policy.certificate_manager->for_peers()
+                                 : tls_policy.certificate_manager->for_clients();
                 },
             .on_established = [this](AcceptedSocket accepted) { on_tls_established(std::move(accepted)); },
             .on_plaintext =
@@ -172,10 +173,11 @@ Listener::State::State(EventLoop& the_loop, RequestHandler& handler, Options opt
                   on_plaintext(std::move(accepted), first_bytes);
                 }});
   }
-  if (encryption.keyring && on_peer) {
-    join_token_redeemer.emplace(loop, encryption.keyring);
-  } else if (encryption.keyring) {
-    redirect.emplace(encryption.keyring, [this](const std::string& host) { log_plaintext_client(host); });
+  if (tls_policy.certificate_manager && on_peer) {
+    join_token_redeemer.emplace(loop, tls_policy.certificate_manager);
+  } else if (tls_policy.certificate_manager) {
+    redirect.emplace(tls_policy.certificate_manager,
+                     [this](const std::string& host) { log_plaintext_client(host); });
   }
 }
 
@@ -269,7 +271,7 @@ void Listener::State::on_tls_established(AcceptedSocket accepted) {
 }
 
 void Listener::State::on_plaintext(AcceptedSocket accepted, std::string_view first_bytes) {
-  if (encryption.allows_plaintext) {
+  if (tls_policy.allows_plaintext) {
     serve_http(std::move(accepted), context.handler);
     return;
   }
@@ -439,19 +441,21 @@ void Listener::set_response_budget(std::shared_ptr<service::ResponseBudget> resp
 
 GatewayStats Listener::counts() const {
   const ConnectionContext& context = state_->context;
-  const auto& keyring = state_->encryption.keyring;
-  return {
-      .connections = state_->connections.size(),
-      .streams = context.open_streams,
-      .accepted = state_->next_id - 1,
-      .bytes_read = context.bytes_read,
-      .bytes_written = context.bytes_written,
-      .responses_by_status = context.responses_by_status,
-      .is_tls_only = state_->encryption.requires_tls(),
-      .certificate_expires_unix_s =
-          keyring ? std::optional(keyring->for_clients().certificate_info().expires_unix_s) : std::nullopt,
-      .is_certificate_refused = keyring && keyring->are_files_refused(),
-      .certificate_problem = std::string(keyring ? tls::name_of(keyring->problem().kind) : "")};
+  const auto& certificate_manager = state_->tls_policy.certificate_manager;
+  return {.connections = state_->connections.size(),
+          .streams = context.open_streams,
+          .accepted = state_->next_id - 1,
+          .bytes_read = context.bytes_read,
+          .bytes_written = context.bytes_written,
+          .responses_by_status = context.responses_by_status,
+          .is_tls_only = state_->tls_policy.requires_tls(),
+          .certificate_expires_unix_s =
+              certificate_manager
+                  ? std::optional(certificate_manager->for_clients().certificate_info().expires_unix_s)
+                  : std::nullopt,
+          .is_certificate_refused = certificate_manager && certificate_manager->are_files_refused(),
+          .certificate_problem =
+              std::string(certificate_manager ? tls::name_of(certificate_manager->problem().kind) : "")};
 }
 
 void Listener::drain(std::function<void()> on_drained) {

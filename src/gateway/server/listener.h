@@ -32,7 +32,7 @@ class Listener {
     // Receives each connection that uses the peer protocol, with the bytes already read from it. If this is
     // set, the Listener is a peer port and uses the TLS settings for peers. If not, peers are rejected.
     std::function<void(std::unique_ptr<Socket>, std::string_view first_bytes)> on_peer;
-    Encryption encryption;  // Does not apply to the admin socket.
+    TlsPolicy tls_policy;  // Does not apply to the admin socket.
   };
   Listener(EventLoop& loop, RequestHandler& handler, Options options);
   ~Listener();

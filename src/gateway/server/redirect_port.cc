@@ -16,7 +16,8 @@ Response RedirectPort::response_to(const Request& request) {
   constexpr std::string_view kChallengePath = "/.well-known/acme-challenge/";
   const bool is_read = request.verb == Verb::get || request.verb == Verb::head;
   if (is_read && request.path.starts_with(kChallengePath)) {
-    const auto answer = keyring_->http_challenge_response(request.path.substr(kChallengePath.size()));
+    const auto answer =
+        certificate_manager_->http_challenge_response(request.path.substr(kChallengePath.size()));
     return {.status = answer ? 200U : 404U,
             .headers = {{"Content-Type", "text/plain"}, {"Cache-Control", "no-store"}},
             .body = answer.value_or("This node has no such challenge.\n"),

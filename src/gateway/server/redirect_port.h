@@ -14,8 +14,8 @@ namespace parley::gateway {
 
 class RedirectPort final : public RequestHandler {
  public:
-  RedirectPort(std::shared_ptr<const tls::Keyring> keyring, base::WebAddress target)
-      : keyring_(std::move(keyring)), target_(std::move(target)) {}
+  RedirectPort(std::shared_ptr<const tls::CertificateManager> certificate_manager, base::WebAddress target)
+      : certificate_manager_(std::move(certificate_manager)), target_(std::move(target)) {}
 
   void handle(const std::shared_ptr<Exchange>& exchange, Request request) override;
 
@@ -30,7 +30,7 @@ class RedirectPort final : public RequestHandler {
  private:
   [[nodiscard]] Response response_to(const Request& request);
 
-  const std::shared_ptr<const tls::Keyring> keyring_;
+  const std::shared_ptr<const tls::CertificateManager> certificate_manager_;
   const base::WebAddress target_;
 };
 

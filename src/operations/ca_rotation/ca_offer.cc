@@ -37,15 +37,17 @@ base::Error explain_offer_failure(base::NodeId member, const base::Error& error)
 
 }  // namespace
 
-base::Result<void> check_uses_only_tls(const tls::Keyring* keyring, bool allows_plaintext) {
-  if (keyring != nullptr && !allows_plaintext) {
+base::Result<void> check_uses_only_tls(const tls::CertificateManager* certificate_manager,
+                                       bool allows_plaintext) {
+  if (certificate_manager != nullptr && !allows_plaintext) {
     return {};
   }
-  return std::unexpected(base::refused(
-      base::Code::failed_precondition, "NO_TLS",
-      keyring == nullptr ? "The node runs without --tls, so it has no CA."
-                         : "The node runs with --insecure, so it would send the new key unencrypted, and any "
-                           "machine could still connect to it. Restart it without that setting."));
+  return std::unexpected(
+      base::refused(base::Code::failed_precondition, "NO_TLS",
+                    certificate_manager == nullptr
+                        ? "The node runs without --tls, so it has no CA."
+                        : "The node runs with --insecure, so it would send the new key unencrypted, and any "
+                          "machine could still connect to it. Restart it without that setting."));
 }
 
 base::Result<void> offer_ca(ClusterAccess& cluster, const std::set<base::NodeId>& members,
@@ -61,9 +63,9 @@ base::Result<void> offer_ca(ClusterAccess& cluster, const std::set<base::NodeId>
   return {};
 }
 
-base::Result<void> receive_ca_offer(tls::Keyring& keyring, std::string_view request,
+base::Result<void> receive_ca_offer(tls::CertificateManager& certificate_manager, std::string_view request,
                                     std::int64_t now_unix_s) {
-  const tls::CaSet cas = keyring.cas();
+  const tls::CaSet cas = certificate_manager.cas();
   if (cas.is_rotating() || !request.starts_with(cas.current().fingerprint())) {
     return cannot_rotate("The node has not finished an earlier rotation, or has another CA. See its log.");
   }
@@ -76,7 +78,7 @@ base::Result<void> receive_ca_offer(tls::Keyring& keyring, std::string_view requ
   }
   const auto offered = tls::CertificateAuthority::from_pem({pem, pem});
   const auto stored =
-      offered ? keyring.store_offered_ca(*offered, now_unix_s) : std::unexpected(offered.error());
+      offered ? certificate_manager.store_offered_ca(*offered, now_unix_s) : std::unexpected(offered.error());
   if (!stored) {
     return cannot_rotate("The node could not store the new CA: " + stored.error() + ".");
   }

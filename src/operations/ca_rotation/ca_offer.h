@@ -17,8 +17,9 @@ namespace parley::operations {
 inline constexpr std::string_view kCaOfferTopic = "ca_offer";
 
 // Checks that this node uses TLS and accepts no plaintext connections, which a CA rotation requires. Fails
-// with NO_TLS otherwise. `keyring` is null if the node runs without TLS.
-[[nodiscard]] base::Result<void> check_uses_only_tls(const tls::Keyring* keyring, bool allows_plaintext);
+// with NO_TLS otherwise. `certificate_manager` is null if the node runs without TLS.
+[[nodiscard]] base::Result<void> check_uses_only_tls(const tls::CertificateManager* certificate_manager,
+                                                     bool allows_plaintext);
 
 // Asks all `members` whether they can replace `old_ca`, and only then sends `new_ca` to each of them. Blocks
 // while it waits for their responses. Call it only after check_uses_only_tls() has succeeded, because the
@@ -29,7 +30,7 @@ inline constexpr std::string_view kCaOfferTopic = "ca_offer";
 
 // Handles a request from offer_ca() on the receiving member. The request either asks whether the member can
 // replace its CA, or delivers the new CA.
-[[nodiscard]] base::Result<void> receive_ca_offer(tls::Keyring& keyring, std::string_view request,
-                                                  std::int64_t now_unix_s);
+[[nodiscard]] base::Result<void> receive_ca_offer(tls::CertificateManager& certificate_manager,
+                                                  std::string_view request, std::int64_t now_unix_s);
 
 }  // namespace parley::operations

@@ -55,9 +55,9 @@ bool is_second_rotation_due(const RotationRecord& rotation, const std::set<base:
          awaited_members(rotation, members).empty();
 }
 
-base::Result<void> change_trusted_cas(tls::Keyring& keyring, std::int64_t now_unix_s,
+base::Result<void> change_trusted_cas(tls::CertificateManager& certificate_manager, std::int64_t now_unix_s,
                                       const std::function<tls::Result<void>(tls::CaSet&)>& step) {
-  if (const auto changed = keyring.change_cas(step, now_unix_s); !changed) {
+  if (const auto changed = certificate_manager.change_cas(step, now_unix_s); !changed) {
     return std::unexpected(base::refused(base::Code::failed_precondition, "CANNOT_ROTATE", changed.error()));
   }
   return {};
@@ -85,22 +85,24 @@ base::Result<RotationRecord> cancel_pending_finish(ClusterAccess& cluster, const
 CaRotation::CaRotation(ClusterAccess& cluster, CaRotationSettings settings)
     : cluster_(cluster), settings_(std::move(settings)) {
   // The handler does not refer to this object, because `cluster` may call it after this object is gone.
-  cluster.set_handler(std::string(kCaOfferTopic),
-                      [keyring = settings_.keyring, allows_plaintext = settings_.allows_plaintext](
-                          base::NodeId /*from*/, const std::string& request) -> base::Result<std::string> {
-                        auto done = check_uses_only_tls(keyring.get(), allows_plaintext);
-                        if (done) {
-                          // The keyring refuses joins for a few seconds after this offer, and measures that
-                          // pause with the machine's clock. So pass the machine's time rather than the
-                          // cluster's.
-                          done = receive_ca_offer(*keyring, request, std::time(nullptr));
-                        }
-                        return done ? base::Result<std::string>() : std::unexpected(done.error());
-                      });
+  cluster.set_handler(
+      std::string(kCaOfferTopic),
+      [certificate_manager = settings_.certificate_manager, allows_plaintext = settings_.allows_plaintext](
+          base::NodeId /*from*/, const std::string& request) -> base::Result<std::string> {
+        auto done = check_uses_only_tls(certificate_manager.get(), allows_plaintext);
+        if (done) {
+          // The certificate manager refuses joins for a few seconds after this offer, and measures that
+          // pause with the machine's clock. So pass the machine's time rather than the cluster's.
+          done = receive_ca_offer(*certificate_manager, request, std::time(nullptr));
+        }
+        return done ? base::Result<std::string>() : std::unexpected(done.error());
+      });
 }
 
 base::Result<RotationStatus> CaRotation::start() {
-  if (const auto usable = check_uses_only_tls(settings_.keyring.get(), settings_.allows_plaintext); !usable) {
+  if (const auto usable =
+          check_uses_only_tls(settings_.certificate_manager.get(), settings_.allows_plaintext);
+      !usable) {
     return std::unexpected(usable.error());
   }
   auto earlier = read_rotation(cluster_, node::ReadMode::linearizable);
@@ -123,27 +125,28 @@ base::Result<RotationStatus> CaRotation::start() {
 }
 
 base::Result<RotationStatus> CaRotation::status(node::ReadMode mode) const {
-  if (!settings_.keyring) {
+  if (!settings_.certificate_manager) {
     return std::unexpected(check_uses_only_tls(nullptr, settings_.allows_plaintext).error());
   }
   const auto rotation = read_rotation(cluster_, mode);
   if (!rotation) {
     return std::unexpected(rotation.error());
   }
-  // The keyring refuses joins during a rotation. If an up-to-date read shows that no rotation is active,
-  // allow joins again now instead of at the task's next poll, because the caller may add a machine at once.
+  // The certificate manager refuses joins during a rotation. If an up-to-date read shows that no rotation is
+  // active, allow joins again now instead of at the task's next poll, because the caller may add a machine at
+  // once.
   if (mode == node::ReadMode::linearizable && !is_active(*rotation)) {
-    settings_.keyring->set_rotation_unfinished(false);
+    settings_.certificate_manager->set_rotation_unfinished(false);
   }
   return describe(*rotation);
 }
 
 bool CaRotation::is_active(const RotationRecord& rotation) const {
-  if (!settings_.keyring || !rotation.is_in_progress() ||
+  if (!settings_.certificate_manager || !rotation.is_in_progress() ||
       rotation.cluster_id != base::to_string(cluster_.status().cluster_id)) {
     return false;
   }
-  const std::string current = settings_.keyring->cas().current().fingerprint();
+  const std::string current = settings_.certificate_manager->cas().current().fingerprint();
   return current == rotation.old_ca || current == rotation.new_ca;
 }
 
@@ -160,7 +163,7 @@ RotationStatus CaRotation::describe(const RotationRecord& rotation) const {
 
 base::Result<RotationRecord> CaRotation::begin_after(const RotationRecord& earlier) {
   const node::NodeStatus status = cluster_.status();
-  const tls::CertificateAuthority old_ca = settings_.keyring->cas().current();
+  const tls::CertificateAuthority old_ca = settings_.certificate_manager->cas().current();
   const tls::CertificateAuthority new_ca = old_ca.create_successor(cluster_.now_unix_s());
   RotationRecord rotation{.phase = RotationPhase::distributing,
                           .cluster_id = base::to_string(status.cluster_id),
@@ -184,14 +187,14 @@ base::Result<RotationRecord> CaRotation::begin_after(const RotationRecord& earli
 }
 
 std::chrono::milliseconds CaRotation::run_once(const std::stop_token& /*stop*/) {
-  if (!settings_.keyring) {
+  if (!settings_.certificate_manager) {
     return std::chrono::hours(1);
   }
   // While no rotation is in progress, poll with stale reads, which send nothing to other nodes.
-  if (!settings_.keyring->cas().is_rotating()) {
+  if (!settings_.certificate_manager->cas().is_rotating()) {
     const auto seen = read_rotation(cluster_, node::ReadMode::stale);
     if (seen) {
-      settings_.keyring->set_rotation_unfinished(is_active(*seen));
+      settings_.certificate_manager->set_rotation_unfinished(is_active(*seen));
     }
     if (!seen || !is_active(*seen)) {
       return kRotationIdlePoll;
@@ -209,9 +212,9 @@ std::chrono::milliseconds CaRotation::run_once(const std::stop_token& /*stop*/) 
 }
 
 base::Result<void> CaRotation::advance(RotationRecord rotation) {
-  settings_.keyring->set_rotation_unfinished(is_active(rotation));
+  settings_.certificate_manager->set_rotation_unfinished(is_active(rotation));
   if (!is_active(rotation)) {
-    if (!settings_.keyring->cas().is_rotating()) {
+    if (!settings_.certificate_manager->cas().is_rotating()) {
       return {};
     }
     // This node still has two CAs, but no rotation is active: the cluster was restored or recovered during a
@@ -242,7 +245,8 @@ base::Result<void> CaRotation::advance(RotationRecord rotation) {
 base::Result<void> CaRotation::begin_next_phase(RotationRecord rotation) {
   const bool is_last_phase = rotation.phase == RotationPhase::retiring;
   if (is_last_phase && was_recipient_removed(rotation, rotation_members(cluster_.status()))) {
-    if (auto usable = check_uses_only_tls(settings_.keyring.get(), settings_.allows_plaintext); !usable) {
+    if (auto usable = check_uses_only_tls(settings_.certificate_manager.get(), settings_.allows_plaintext);
+        !usable) {
       return usable;
     }
     const auto begun = begin_after(rotation);
@@ -253,7 +257,7 @@ base::Result<void> CaRotation::begin_next_phase(RotationRecord rotation) {
   rotation.finished_rotations += is_last_phase ? 1 : 0;
   auto stored = store_progress(cluster_, rotation);
   if (stored && is_last_phase) {
-    settings_.keyring->set_rotation_unfinished(false);
+    settings_.certificate_manager->set_rotation_unfinished(false);
     spdlog::info("the CA rotation has finished; every member refuses the old CA");
   }
   return stored;
@@ -262,18 +266,20 @@ base::Result<void> CaRotation::begin_next_phase(RotationRecord rotation) {
 // Each phase repeats the steps of the earlier phases, which then change nothing. So a node that has somehow
 // missed a phase either catches up or reports why it cannot.
 base::Result<void> CaRotation::perform_step(const RotationRecord& rotation) {
-  auto changed = change_trusted_cas(*settings_.keyring, cluster_.now_unix_s(), [&rotation](tls::CaSet& cas) {
-    const auto trusted = cas.trust_offer(rotation.new_ca);
-    return trusted && rotation.phase >= RotationPhase::switching ? cas.switch_to(rotation.new_ca) : trusted;
-  });
+  auto changed =
+      change_trusted_cas(*settings_.certificate_manager, cluster_.now_unix_s(), [&rotation](tls::CaSet& cas) {
+        const auto trusted = cas.trust_offer(rotation.new_ca);
+        return trusted && rotation.phase >= RotationPhase::switching ? cas.switch_to(rotation.new_ca)
+                                                                     : trusted;
+      });
   return changed && rotation.phase == RotationPhase::retiring ? drop_other_ca() : changed;
 }
 
 base::Result<void> CaRotation::drop_other_ca() {
-  if (auto resealed = SecretRecords(cluster_, settings_.keyring).reseal_all(); !resealed) {
+  if (auto resealed = SecretRecords(cluster_, settings_.certificate_manager).reseal_all(); !resealed) {
     return resealed;
   }
-  return change_trusted_cas(*settings_.keyring, cluster_.now_unix_s(),
+  return change_trusted_cas(*settings_.certificate_manager, cluster_.now_unix_s(),
                             [](tls::CaSet& cas) { return cas.drop_other(); });
 }
 

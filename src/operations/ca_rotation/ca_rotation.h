@@ -22,13 +22,13 @@
 #include "operations/cluster/task.h"
 
 namespace parley::tls {
-class Keyring;
+class CertificateManager;
 }
 
 namespace parley::operations {
 
 struct CaRotationSettings {
-  std::shared_ptr<tls::Keyring> keyring;  // Null if the node runs without TLS.
+  std::shared_ptr<tls::CertificateManager> certificate_manager;  // Null if the node runs without TLS.
   // True if the node also accepts unencrypted connections (the `insecure` setting). Such a node refuses to
   // start a CA rotation or to receive the new CA.
   bool allows_plaintext = false;

@@ -104,10 +104,11 @@ std::string NodeReports::encode_own_report() const {
   if (const auto space = std::filesystem::space(local_.data_folder, error); !error) {
     report.set_disk_total_bytes(space.capacity);
   }
-  if (local_.keyring) {
-    const tls::ProblemKind problem = local_.keyring->problem().kind;
-    report.set_certificate_expiry_seconds(local_.keyring->for_clients().certificate_info().expires_unix_s);
-    report.set_certificate_refused(local_.keyring->are_files_refused());
+  if (local_.certificate_manager) {
+    const tls::ProblemKind problem = local_.certificate_manager->problem().kind;
+    report.set_certificate_expiry_seconds(
+        local_.certificate_manager->for_clients().certificate_info().expires_unix_s);
+    report.set_certificate_refused(local_.certificate_manager->are_files_refused());
     report.set_certificate_problem(std::string(tls::name_of(problem)));
     if (problem == tls::ProblemKind::wrong_name) {
       report.set_uncovered_host_name(own_web_app_host(status));

@@ -11,7 +11,7 @@
 #include "operations/cluster/cluster_access.h"
 
 namespace parley::tls {
-class Keyring;
+class CertificateManager;
 }
 
 namespace parley::operations {
@@ -20,7 +20,7 @@ namespace parley::operations {
 struct LocalNode {
   std::string version;
   std::string data_folder;
-  std::shared_ptr<const tls::Keyring> keyring;  // Null if the node runs without TLS.
+  std::shared_ptr<const tls::CertificateManager> certificate_manager;  // Null if the node runs without TLS.
   bool accepts_plaintext = false;
   bool uses_acme = false;
 };

@@ -32,7 +32,7 @@ KeyStore::KeyStore(ClusterAccess& cluster, KeyStoreSettings settings, web_push::
     : cluster_(cluster),
       settings_(std::move(settings)),
       contact_(std::move(contact)),
-      secrets_(cluster, settings_.keyring) {}
+      secrets_(cluster, settings_.certificate_manager) {}
 
 base::Result<KeysPtr> KeyStore::get(node::ReadMode mode) {
   auto stored = read(mode);
@@ -62,7 +62,8 @@ base::Result<bool> KeyStore::replace_if_unreadable() {
   if (!stored) {
     return std::unexpected(stored.error());
   }
-  const bool is_rotating = settings_.keyring && settings_.keyring->refuses_joins(std::time(nullptr));
+  const bool is_rotating =
+      settings_.certificate_manager && settings_.certificate_manager->refuses_joins(std::time(nullptr));
   if (stored->state != State::unreadable || is_rotating) {
     return false;
   }
@@ -146,7 +147,7 @@ base::Result<KeyStore::Stored> KeyStore::decrypt(const Record& record, node::Rea
   if (record.value.front() == kUnsealedFormat) {
     stored.state = State::unsealed;
     stored.keys = IntegrationKeys::decode(std::string_view(record.value).substr(1), contact_);
-  } else if (settings_.keyring) {
+  } else if (settings_.certificate_manager) {
     const auto secret = secrets_.read(kKeysSecret, mode);
     if (!secret) {
       return std::unexpected(secret.error());

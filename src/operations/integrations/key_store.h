@@ -27,7 +27,7 @@
 namespace parley::operations {
 
 struct KeyStoreSettings {
-  std::shared_ptr<const tls::Keyring> keyring;  // Null if the node runs without TLS.
+  std::shared_ptr<const tls::CertificateManager> certificate_manager;  // Null if the node runs without TLS.
   // True if the node accepts peers without TLS. The node then stores the keys unsealed, because those peers
   // have no cluster key with which to decrypt a sealed record.
   bool accepts_plaintext = false;
@@ -71,7 +71,9 @@ class KeyStore final : public Task {
     std::optional<std::string> plaintext;
   };
 
-  [[nodiscard]] bool may_seal() const { return settings_.keyring && !settings_.accepts_plaintext; }
+  [[nodiscard]] bool may_seal() const {
+    return settings_.certificate_manager && !settings_.accepts_plaintext;
+  }
   [[nodiscard]] base::Result<Stored> read(node::ReadMode mode);
   [[nodiscard]] base::Result<Stored> decrypt(const Record& record, node::ReadMode mode);
   // Stores `keys` if the record still has `version`.

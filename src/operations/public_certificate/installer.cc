@@ -36,8 +36,8 @@ base::Result<VersionedState> Installer::refresh() {
 }
 
 void Installer::install_certificate(const StoredCertificate& certificate, std::int64_t now_unix_s) {
-  const auto installed =
-      keyring_.set_public_certificate(domain_, {certificate.chain_pem, certificate.key_pem}, now_unix_s);
+  const auto installed = certificate_manager_.set_public_certificate(
+      domain_, {certificate.chain_pem, certificate.key_pem}, now_unix_s);
   if (installed) {
     spdlog::info("using the public certificate for {}, which expires at {}", domain_,
                  format_utc(certificate.not_after_unix_s));
@@ -60,12 +60,12 @@ void Installer::store_copy(const StoredCertificate& certificate) const {
 // Installs the answers for both HTTP-01 and TLS-ALPN-01, whichever type the order uses. That is harmless,
 // because the answers contain no secret and the ACME server asks for only one of them.
 void Installer::install_challenge(const StoredOrder& order, std::int64_t now_unix_s) {
-  keyring_.set_http_challenge(order.token, order.key_authorization);
+  certificate_manager_.set_http_challenge(order.token, order.key_authorization);
   if (order.key_authorization.empty()) {
-    keyring_.clear_challenge_certificate();
+    certificate_manager_.clear_challenge_certificate();
     return;
   }
-  const auto installed = keyring_.set_challenge_certificate(
+  const auto installed = certificate_manager_.set_challenge_certificate(
       domain_, tls::create_challenge_certificate(domain_, order.key_authorization, now_unix_s));
   if (!installed) {
     spdlog::error("cannot answer the ACME challenge for {}: {}", domain_, installed.error());

@@ -1,7 +1,7 @@
 // Installer reads the secret record that holds the domain's ACME data (State, in state.h), and installs the
-// public certificate and the answer to the current challenge in this node's keyring. It uses stale reads, so
-// it works without a leader. It also writes the certificate to the local file `copy_file`, so that the node
-// can present it immediately after a restart. Thread-safe.
+// public certificate and the answer to the current challenge in this node's certificate manager. It uses
+// stale reads, so it works without a leader. It also writes the certificate to the local file `copy_file`, so
+// that the node can present it immediately after a restart. Thread-safe.
 #pragma once
 
 #include <mutex>
@@ -15,12 +15,12 @@ namespace parley::operations::public_certificate {
 class Installer {
  public:
   Installer(const PublicCertificateSettings& settings, ClusterAccess& cluster, const SecretRecords& secrets,
-            tls::Keyring& keyring)
+            tls::CertificateManager& certificate_manager)
       : domain_(settings.domain),
         copy_file_(settings.copy_file),
         cluster_(cluster),
         secrets_(secrets),
-        keyring_(keyring) {}
+        certificate_manager_(certificate_manager) {}
 
   // Reads the domain's ACME record, installs its certificate and its challenge if they have changed, and
   // returns the record's contents.
@@ -35,7 +35,7 @@ class Installer {
   const std::string copy_file_;
   ClusterAccess& cluster_;
   const SecretRecords& secrets_;
-  tls::Keyring& keyring_;
+  tls::CertificateManager& certificate_manager_;
   // Held during the whole refresh, so that an older read cannot overwrite what a newer one installed.
   std::mutex mutex_;
   VersionedState installed_;

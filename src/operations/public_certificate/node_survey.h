@@ -1,6 +1,6 @@
 // A survey asks every member which version of the domain's ACME record (State, in state.h) it has installed
-// in its keyring, and NodeSurvey holds the responses. A node installs the newest version that it has before
-// it responds, so a survey also spreads a new certificate or challenge without delay.
+// in its certificate manager, and NodeSurvey holds the responses. A node installs the newest version that it
+// has before it responds, so a survey also spreads a new certificate or challenge without delay.
 #pragma once
 
 #include <map>

@@ -51,13 +51,14 @@ void perform_certificate_step(Step step, public_certificate::StepContext& contex
 
 PublicCertificateTask::PublicCertificateTask(PublicCertificateSettings settings, ClusterAccess& cluster,
                                              const SecretRecords& secrets, const RestoreGuard& restore_guard,
-                                             tls::Keyring& keyring, outbound::Sender& sender)
+                                             tls::CertificateManager& certificate_manager,
+                                             outbound::Sender& sender)
     : settings_(std::move(settings)),
       cluster_(cluster),
       secrets_(secrets),
       restore_guard_(restore_guard),
       sender_(sender),
-      installer_(settings_, cluster, secrets, keyring),
+      installer_(settings_, cluster, secrets, certificate_manager),
       status_{.domain = settings_.domain} {
   cluster_.set_handler(public_certificate::secret_name(settings_.domain),
                        [this](base::NodeId, const std::string&) { return install_and_report(); });

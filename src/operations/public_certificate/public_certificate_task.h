@@ -31,7 +31,7 @@ class PublicCertificateTask final : public Task {
   // must stop calling it before the task is destroyed.
   PublicCertificateTask(PublicCertificateSettings settings, ClusterAccess& cluster,
                         const SecretRecords& secrets, const RestoreGuard& restore_guard,
-                        tls::Keyring& keyring, outbound::Sender& sender);
+                        tls::CertificateManager& certificate_manager, outbound::Sender& sender);
 
   [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& stop) override;
   // Returns the status as of the last run_once().

@@ -71,12 +71,12 @@ std::unexpected<base::Error> no_cluster_key() {
 }  // namespace
 
 base::Result<Secret> SecretRecords::read(std::string_view name, node::ReadMode mode) const {
-  if (!keyring_) {
+  if (!certificate_manager_) {
     return no_cluster_key();
   }
   // A CA rotation may add or drop a CA while the record is being read. So decryption is tried with the
   // cluster keys of the CAs from both before and after the read.
-  const tls::CaSet cas_before = keyring_->cas();
+  const tls::CaSet cas_before = certificate_manager_->cas();
   const auto record = cluster_.read(std::string(kSecretRecordPrefix).append(name), mode);
   if (!record) {
     return std::unexpected(record.error());
@@ -87,7 +87,7 @@ base::Result<Secret> SecretRecords::read(std::string_view name, node::ReadMode m
   }
   auto value = unseal_with_any(cas_before, *record);
   if (!value) {
-    value = unseal_with_any(keyring_->cas(), *record);
+    value = unseal_with_any(certificate_manager_->cas(), *record);
   }
   secret.state = value ? Secret::State::present : Secret::State::unreadable;
   secret.value = std::move(value).value_or("");
@@ -95,7 +95,7 @@ base::Result<Secret> SecretRecords::read(std::string_view name, node::ReadMode m
 }
 
 base::Result<base::Position> SecretRecords::write(const Secret& secret) const {
-  if (!keyring_) {
+  if (!certificate_manager_) {
     return no_cluster_key();
   }
   if (secret.value.size() > kMaxSecretBytes) {
@@ -106,12 +106,12 @@ base::Result<base::Position> SecretRecords::write(const Secret& secret) const {
   if (secret.value.empty()) {
     return cluster_.write(record);
   }
-  const tls::CertificateAuthority ca = keyring_->cas().current();
+  const tls::CertificateAuthority ca = certificate_manager_->cas().current();
   record.value = seal_value(ca, record.name, secret.value);
   auto written = cluster_.write(record);
   // If this node switched to a new CA during the write, seal the value again with the new cluster key. The
   // rotation's call of reseal_all() may have run too early to see this write.
-  const tls::CertificateAuthority ca_after = keyring_->cas().current();
+  const tls::CertificateAuthority ca_after = certificate_manager_->cas().current();
   if (!written || ca_after.fingerprint() == ca.fingerprint()) {
     return written;
   }
@@ -121,14 +121,14 @@ base::Result<base::Position> SecretRecords::write(const Secret& secret) const {
 }
 
 base::Result<void> SecretRecords::reseal_all() const {
-  if (!keyring_) {
+  if (!certificate_manager_) {
     return no_cluster_key();
   }
   auto records = cluster_.list(kSecretRecordPrefix, node::ReadMode::linearizable);
   if (!records) {
     return std::unexpected(records.error());
   }
-  const tls::CaSet cas = keyring_->cas();
+  const tls::CaSet cas = certificate_manager_->cas();
   for (Record& record : *records) {
     const auto value = unseal_record(cas.current(), record) ? std::nullopt : unseal_with_any(cas, record);
     if (!value) {

@@ -15,7 +15,7 @@
 #include "operations/cluster/cluster_access.h"
 
 namespace parley::tls {
-class Keyring;
+class CertificateManager;
 }
 
 namespace parley::operations {
@@ -42,9 +42,9 @@ struct Secret {
 
 class SecretRecords {
  public:
-  // If `keyring` is null, all methods fail with NO_TLS.
-  SecretRecords(ClusterAccess& cluster, std::shared_ptr<const tls::Keyring> keyring)
-      : cluster_(cluster), keyring_(std::move(keyring)) {}
+  // If `certificate_manager` is null, all methods fail with NO_TLS.
+  SecretRecords(ClusterAccess& cluster, std::shared_ptr<const tls::CertificateManager> certificate_manager)
+      : cluster_(cluster), certificate_manager_(std::move(certificate_manager)) {}
 
   [[nodiscard]] base::Result<Secret> read(std::string_view name, node::ReadMode mode) const;
   // A compare-and-set, like ClusterAccess::write(). `secret.state` is ignored, and an empty value makes the
@@ -57,7 +57,7 @@ class SecretRecords {
 
  private:
   ClusterAccess& cluster_;
-  std::shared_ptr<const tls::Keyring> keyring_;
+  std::shared_ptr<const tls::CertificateManager> certificate_manager_;
 };
 
 }  // namespace parley::operations

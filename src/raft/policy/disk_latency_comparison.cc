@@ -21,11 +21,11 @@ constexpr std::uint64_t kMaxDelayTimeouts = 3;
 
 }  // namespace
 
-void DiskComparison::tick(Core& core, std::uint64_t blocked_ticks) {
+void DiskLatencyComparison::tick(Core& core, std::uint64_t blocked_ticks) {
   ++now_ticks_;
   const auto term = core.role() == Role::leader ? std::optional(core.term()) : std::nullopt;
   if (term != led_term_) {
-    *this = DiskComparison();
+    *this = DiskLatencyComparison();
     led_term_ = term;
   }
   if (!led_term_) return;
@@ -51,14 +51,14 @@ void DiskComparison::tick(Core& core, std::uint64_t blocked_ticks) {
   are_others_better_ = probe_ && quorum_value(status.configuration, has_better_disk) == 1;
 }
 
-void DiskComparison::own_write_completed() {
+void DiskLatencyComparison::own_write_completed() {
   probe_.reset();
   are_others_better_ = false;
   for (auto& [member, disk] : followers_) disk.probe_stored_tick.reset();
 }
 
-void DiskComparison::measure(FollowerDisk& disk, const PeerStatus& peer, Index last,
-                             std::uint64_t timeout_ticks) const {
+void DiskLatencyComparison::measure(FollowerDisk& disk, const PeerStatus& peer, Index last,
+                                    std::uint64_t timeout_ticks) const {
   // The delay of a follower that is down or catching up is no measure of its disk's speed.
   if (!peer.recently_active || (!disk.sample && !peer.is_caught_up)) {
     disk.sample.reset();
@@ -85,8 +85,8 @@ void DiskComparison::measure(FollowerDisk& disk, const PeerStatus& peer, Index l
 //   - The leader has been blocked for twice as long as the follower's slowest recent write. This keeps
 //     leadership from circling among disks that all stall now and then.
 // Neither wait exceeds kMaxDelayTimeouts election timeouts.
-bool DiskComparison::is_better(const FollowerDisk& disk, std::uint64_t blocked_ticks,
-                               std::uint64_t timeout_ticks) const {
+bool DiskLatencyComparison::is_better(const FollowerDisk& disk, std::uint64_t blocked_ticks,
+                                      std::uint64_t timeout_ticks) const {
   if (!probe_ || !disk.probe_stored_tick) return false;
   const std::uint64_t max_delay_ticks = kMaxDelayTimeouts * timeout_ticks;
   const std::uint64_t probe_ticks = *disk.probe_stored_tick - probe_->sent_tick;

@@ -1,6 +1,7 @@
-// DiskComparison decides whether the followers' disks are doing better than the disk of a leader whose log
-// write is blocked (docs/protocol.md, rule 11). Nodes that share a disk or a storage network stall together,
-// and an election then only adds to the delay. Private to LeaderEligibility. Used only on the core's thread.
+// DiskLatencyComparison decides whether the followers' disks are doing better than the disk of a leader whose
+// log write is blocked (docs/protocol.md, rule 11). Nodes that share a disk or a storage network stall
+// together, and an election then only adds to the delay. Private to LeaderEligibility. Used only on the
+// core's thread.
 //
 // A follower that has stored more than the leader proves nothing, because its write may have finished just
 // before a common stall began. So the leader appends a probe, an empty entry, while its own write is blocked,
@@ -15,7 +16,7 @@
 
 namespace parley::raft {
 
-class DiskComparison {
+class DiskLatencyComparison {
  public:
   // Call this once per tick, whatever the node's role. `blocked_ticks` is the number of ticks for which this
   // node's disk has had writes pending and has completed none of them. On a leader, this may append a probe

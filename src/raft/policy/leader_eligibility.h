@@ -4,7 +4,7 @@
 //
 // A disk is stalled while an unfinished log write is older than half an election timeout. A stall makes a
 // follower ineligible at once. It makes a leader ineligible only if the other disks are doing better (see
-// DiskComparison) or if its disk completes no write for 16 election timeouts.
+// DiskLatencyComparison) or if its disk completes no write for 16 election timeouts.
 //
 // Core works without this class. The Core's owner may create one beside it. Used only on the core thread.
 #pragma once
@@ -20,7 +20,8 @@ namespace parley::raft {
 
 class LeaderEligibility {
  public:
-  // Call this after every Core::tick(). May append an empty entry to a leader's log (see DiskComparison).
+  // Call this after every Core::tick(). May append an empty entry to a leader's log (see
+  // DiskLatencyComparison).
   void tick(Core& core);
   // Call this when a StorageBatch is passed to the disk, in the order of the batch numbers.
   void batch_leaves(std::uint64_t number);
@@ -53,7 +54,7 @@ class LeaderEligibility {
 
   std::uint64_t ticks_ = 0;
   std::uint64_t last_stored_tick_ = 0;
-  DiskComparison comparison_;
+  DiskLatencyComparison comparison_;
   std::deque<Batch> in_flight_;  // Oldest first.
   bool can_apply_ = true;
   bool is_disk_stalled_ = false;

@@ -9,7 +9,7 @@
 
 namespace parley::service {
 
-class MessageListWriter final : public chat::MessageWriter {
+class MessageListWriter final : public chat::MessagePageWriter {
  public:
   [[nodiscard]] std::string encode(const chat::Message& message, chat::AccountId viewer) override;
   void add(std::string_view encoded, std::string_view request_id) override;

@@ -25,9 +25,9 @@ using testing::RandomWorkload;
 using testing::StatementTracer;
 using testing::User;
 
-// A MessageWriter that keeps whole messages, so that tests can compare all their fields. encode() appends the
-// message to `encoded`, and returns its index there as the encoding.
-class ListWriter : public MessageWriter {
+// A MessagePageWriter that keeps whole messages, so that tests can compare all their fields. encode() appends
+// the message to `encoded`, and returns its index there as the encoding.
+class ListWriter : public MessagePageWriter {
  public:
   std::string encode(const Message& message, AccountId viewer) override {
     encoded.push_back(as_seen_by(message, viewer));

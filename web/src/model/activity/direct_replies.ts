@@ -14,7 +14,7 @@ import {
 import { newerCopy, threadIdOf } from '../common/message_versions';
 import { Refetcher, type Fetched } from '../common/refetcher';
 import type { EventHistory } from '../connection/event_feed';
-import { RollbackGuard } from '../connection/stale_response_guard';
+import { StaleResponseGuard } from '../connection/stale_response_guard';
 import { markedUnreadBy } from './read_state';
 
 const kPageSize = 500;
@@ -38,12 +38,12 @@ export class DirectReplies {
   });
   readonly #replies = signal<readonly Message[]>([]); // Oldest first.
   readonly #refetcher: Refetcher<readonly Message[]>;
-  readonly #guard: RollbackGuard;
+  readonly #guard: StaleResponseGuard;
   readonly #context: DirectRepliesContext;
 
   constructor(context: DirectRepliesContext) {
     this.#context = context;
-    this.#guard = new RollbackGuard(context.feed);
+    this.#guard = new StaleResponseGuard(context.feed);
     this.#refetcher = new Refetcher({
       lifetime: context.lifetime,
       load: () => this.#load(),

@@ -10,7 +10,7 @@ import type { WatchResponse } from '../../gen/parley/v1/api_pb';
 import type { LoadResult, ResponseSource } from '../common/cluster_reader';
 import type { EventHistory } from './event_feed';
 
-export class RollbackGuard {
+export class StaleResponseGuard {
   #clusterId: string | undefined; // The cluster whose log the positions below refer to.
   #loadedAt = 0n; // The position of the last accepted response.
   // Starts at `#loadedAt` and advances with each event, but stops at a gap in the events.

@@ -21,7 +21,7 @@ import {
 } from '../common/cluster_reader';
 import { newerCopy } from '../common/message_versions';
 import type { EventHistory } from '../connection/event_feed';
-import { RollbackGuard } from '../connection/stale_response_guard';
+import { StaleResponseGuard } from '../connection/stale_response_guard';
 import type { ConversationRow } from '../contract/app';
 import { textOf } from '../outbox/outbox_states';
 import type { OutboxEntry, Store } from '../storage/store';
@@ -74,7 +74,7 @@ export class Conversations {
   readonly rows = computed(() => this.#buildRows());
   readonly #known = signal<ReadonlyMap<bigint, Conversation>>(new Map());
   #token = '';
-  readonly #guard: RollbackGuard;
+  readonly #guard: StaleResponseGuard;
   #loads = 0;
   readonly #stopCaching: () => void;
   #cacheTimer: ReturnType<typeof setTimeout> | undefined;
@@ -82,7 +82,7 @@ export class Conversations {
 
   constructor(context: ConversationsContext) {
     this.#context = context;
-    this.#guard = new RollbackGuard(context.feed);
+    this.#guard = new StaleResponseGuard(context.feed);
     this.#stopCaching = effect(() => {
       if (this.#known.value.size > 0 || this.isLoaded.peek())
         this.#cacheTimer ??= setTimeout(() => this.#saveToCache(), kCacheDelay_ms);

@@ -17,7 +17,7 @@ import {
   type ResponseSource,
 } from '../common/cluster_reader';
 import type { EventHistory } from '../connection/event_feed';
-import { RollbackGuard } from '../connection/stale_response_guard';
+import { StaleResponseGuard } from '../connection/stale_response_guard';
 import { CachedList } from '../storage/cached_list';
 import type { Store } from '../storage/store';
 
@@ -37,7 +37,7 @@ const needsReload = (event: WatchResponse['event']): boolean =>
 export class UnreadCounts {
   readonly counts = signal<ReadonlyMap<bigint, number>>(new Map()); // Keyed by conversation id.
   readonly isLoaded = signal(false);
-  readonly #guard: RollbackGuard;
+  readonly #guard: StaleResponseGuard;
   #loads = 0;
   #countedAt: CountedAt = new Map();
   readonly #cached;
@@ -49,7 +49,7 @@ export class UnreadCounts {
     this.#reader = reader;
     this.#account = account;
     this.#feed = feed;
-    this.#guard = new RollbackGuard(feed);
+    this.#guard = new StaleResponseGuard(feed);
     const counts = () =>
       [...this.counts.peek()].map(([conversationId, unreadCount]) => ({ conversationId, unreadCount }));
     this.#cached = new CachedList(

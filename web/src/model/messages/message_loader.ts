@@ -25,7 +25,7 @@ import {
 } from '../common/cluster_reader';
 import { errorMessage, toEmptyOutcome } from '../common/outcomes';
 import type { EventHistory } from '../connection/event_feed';
-import { RollbackGuard } from '../connection/stale_response_guard';
+import { StaleResponseGuard } from '../connection/stale_response_guard';
 import { CachedList } from '../storage/cached_list';
 import type { Store } from '../storage/store';
 import { Excerpt } from './excerpt';
@@ -73,7 +73,7 @@ export class MessageLoader {
   readonly excerpt: Excerpt;
   #olderToken = '';
   #loads = 0;
-  readonly #guard: RollbackGuard; // Covers the pages of both the main window and the excerpt.
+  readonly #guard: StaleResponseGuard; // Covers the pages of both the main window and the excerpt.
   // True if another reload is needed, because events were missed or a reload was rejected or superseded.
   #isBehind = false;
   #isCatchingUp = false;
@@ -90,7 +90,7 @@ export class MessageLoader {
     this.#peer = peer;
     this.#messages = messages;
     this.#options = options;
-    this.#guard = new RollbackGuard(context.feed);
+    this.#guard = new StaleResponseGuard(context.feed);
     this.excerpt = new Excerpt({
       end: messages.end,
       window: messages.excerpt,

@@ -16,7 +16,7 @@ import { clusterIdOf, kMaxPosition, positionAsOf, type ResponseSource } from '..
 import { newerCopy, threadIdOf, withQuoteUpdated, withReplyCounted } from '../common/message_versions';
 import { toEmptyOutcome } from '../common/outcomes';
 import { Refetcher, type Fetched } from '../common/refetcher';
-import { RollbackGuard } from '../connection/stale_response_guard';
+import { StaleResponseGuard } from '../connection/stale_response_guard';
 import type { Peer } from '../contract/app';
 import type { Outcome } from '../contract/common';
 import type { OpenOptions, ShownMessage, ThreadTimeline } from '../contract/messages';
@@ -51,7 +51,7 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     return message && this.shown.ofMessage(message);
   });
   readonly #state = signal<ThreadState>({ following: false, readUpTo: 0n });
-  readonly #guard = new RollbackGuard(this.context.feed);
+  readonly #guard = new StaleResponseGuard(this.context.feed);
   readonly #lifetime = new AbortController();
   readonly #refetcher: Refetcher<ThreadState> = new Refetcher({
     lifetime: this.#lifetime.signal,

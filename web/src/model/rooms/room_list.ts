@@ -14,7 +14,7 @@ import {
 } from '../common/cluster_reader';
 import { isBeforeUpgrade } from '../common/outcomes';
 import type { EventHistory } from '../connection/event_feed';
-import { RollbackGuard } from '../connection/stale_response_guard';
+import { StaleResponseGuard } from '../connection/stale_response_guard';
 import type { Room } from '../contract/team';
 import { countWaiting, lastLine, type BasicRow } from '../conversations/conversation_list';
 import { isThreadOnly, textOf } from '../outbox/outbox_states';
@@ -68,14 +68,14 @@ export class RoomList {
   );
   readonly #memberships = signal<ReadonlyMap<bigint, RoomMembership>>(new Map());
   readonly #cached;
-  readonly #guard: RollbackGuard;
+  readonly #guard: StaleResponseGuard;
   #loads = 0;
   #shownLoad = 0;
   readonly #context: RoomListContext;
 
   constructor(context: RoomListContext) {
     this.#context = context;
-    this.#guard = new RollbackGuard(context.feed);
+    this.#guard = new StaleResponseGuard(context.feed);
     const rooms = () => [...this.#memberships.peek().values()].map(({ room, seat }) => ({ ...room, seat }));
     this.#cached = new CachedList(
       context.store,
