@@ -66,7 +66,9 @@ struct Progress {
   // be fetching that snapshot, and will then need the log entries after this index.
   Index offered_point;
   InflightWindow window;
-  Index sent_commit;              // The highest commit index that was sent to the peer.
+  // The highest commit index that the peer is assumed to have learned. A rejected append lowers it to at
+  // most `match`, so that the commit index is sent again.
+  Index sent_commit;
   std::uint64_t last_heard = 0;   // The tick of the peer's last response, or else of this record's creation.
   std::uint64_t acked_round = 0;  // The newest heartbeat round that the peer responded to.
   bool fetching = false;          // Entries for the peer are being read from disk.

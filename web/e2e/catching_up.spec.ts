@@ -1,5 +1,5 @@
-// Tests how a reader catches up: the start screen of a phone, threads in direct conversations, and the preview
-// of a room.
+// Tests how a user finds the messages that they have not seen: on a phone's start screen, in the threads of
+// direct conversations, and in a room's preview.
 import { MessageService } from '../src/gen/parley/v1/api_pb';
 import { audit } from './support/axe';
 import { chart } from './support/drawing';

@@ -116,8 +116,9 @@ struct Hook {
 struct HookView {
   Hook hook;
   std::string bot_name;
-  std::string
-      room_name;  // Empty if the hook has no room, or if it is private and the viewer is not a member.
+  // Empty if the hook has no room, or if the room is private and the viewer is neither a member nor the
+  // operator.
+  std::string room_name;
   bool operator==(const HookView&) const = default;
 };
 

@@ -9,7 +9,7 @@ const kRecentResponse_ms = 5_000;
 interface Health {
   failures: number; // Consecutive failures.
   backoffUntil_ms: number;
-  respondedAt_ms?: number; // The time of the last successful response.
+  respondedAt_ms?: number; // The time of the last successful response. A failure clears it.
 }
 
 const withoutSlash = (url: URL): string => (url.origin + url.pathname).replace(/\/+$/u, '');

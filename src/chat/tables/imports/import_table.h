@@ -45,8 +45,8 @@ class ImportTable {
   // The results of the next two functions are cached, because every send checks for a lock.
   [[nodiscard]] const std::vector<ConversationId>& locked_conversations();
   [[nodiscard]] bool is_locked(ConversationId conversation);
-  // Returns a position after which no message of any conversation was imported, or none if there never was an
-  // import. `applied` is the state's position.
+  // Returns an upper bound on the positions of all imported messages, or none if there never was an import.
+  // While a conversation is locked, the bound is `applied`, which is the state's position.
   [[nodiscard]] Position end_of_imports(Position applied);
 
  private:
