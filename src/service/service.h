@@ -40,8 +40,8 @@ class Executor {
 // What the transport knows about a call, apart from the request itself.
 struct CallContext {
   std::string authorization;  // The Authorization header ("Bearer TOKEN"), or empty.
-  std::optional<node::Deadline>
-      deadline;  // The deadline that the client asked for. The service may still shorten it.
+  // The deadline that the client asked for. The service may still shorten it.
+  std::optional<node::Deadline> deadline;
   // Continues the call on the transport's thread, for example once a write has its result. If null, the call
   // continues on the thread that produced the result.
   std::shared_ptr<Executor> executor;

@@ -54,8 +54,8 @@ struct LinkHash {
 
 struct Link {
   LinkId id;
-  std::string
-      reset_account_name;  // The name of the account whose password the link resets. Empty for an invitation.
+  // The name of the account whose password the link resets. Empty for an invitation.
+  std::string reset_account_name;
   std::string created_by;  // Empty if the operator created the link.
   std::int64_t expires_at_unix_ms = 0;
   std::uint32_t uses_left = 0;

@@ -72,8 +72,8 @@ class ActionRunner {
 
   LocalCluster& cluster_;
   VoterTracker voter_tracker_;
-  std::vector<int>
-      failed_nodes_;  // Nodes that are down, frozen or cut off, in the order in which they failed.
+  // Nodes that are down, frozen or cut off, in the order in which they failed.
+  std::vector<int> failed_nodes_;
   std::optional<Time> stopping_since_;
 };
 

@@ -26,8 +26,8 @@ class VoterTracker {
 
   struct Change {
     std::string text;  // For example "node 4 is now a voter".
-    std::string
-        mark;  // A short label that the demo shows above its chart, at the time of the change. May be empty.
+    // A short label that the demo shows above its chart, at the time of the change. May be empty.
+    std::string mark;
   };
   // Takes the leader's latest list of members, and returns the promotions and demotions since the last call.
   [[nodiscard]] std::vector<Change> update(const Members& members);

@@ -18,8 +18,8 @@ struct PortCheck {
 // A range of ports that several programs share, divided into blocks. The range should lie below the kernel's
 // ephemeral ports, which serve outgoing connections and binds to port 0.
 struct PortRange {
-  std::string_view
-      name;  // The name of the range. It is part of the names of the lock files that reserve the blocks.
+  // The name of the range. It is part of the names of the lock files that reserve the blocks.
+  std::string_view name;
   unsigned first_port = 0;
   unsigned ports_per_block = 0;
   unsigned blocks = 0;

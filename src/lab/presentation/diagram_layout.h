@@ -87,8 +87,8 @@ struct PartitionSpan {
 // arrows (see event_selection.h). The lines show an evenly spaced sample of those messages.
 struct Burst {
   Box box;
-  std::vector<std::pair<std::size_t, std::size_t>>
-      lanes;  // For each line, the columns (lanes) of its sender and its receiver in the diagram.
+  // For each line, the columns (lanes) of its sender and its receiver in the diagram.
+  std::vector<std::pair<std::size_t, std::size_t>> lanes;
 };
 
 // Connects the label of a broken promise to the label of the event that broke it.

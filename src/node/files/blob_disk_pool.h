@@ -44,8 +44,8 @@ class BlobDiskPool {
 
   // Waits for the running jobs, and destroys the waiting ones without running them.
   void stop() {
-    std::vector<std::jthread>
-        threads;  // Joined after the lock is released, because a job may call try_run().
+    // Joined after the lock is released, because a job may call try_run().
+    std::vector<std::jthread> threads;
     const std::scoped_lock lock(mutex_);
     is_stopped_ = true;
     jobs_.close();

@@ -78,8 +78,8 @@ class RollbackDetector {
   std::vector<raft::DurablePosition> persisted_;  // The positions that were last passed to `persist_`.
   Persist persist_;
   SteadyTime next_persist_at_{};
-  std::set<base::NodeId>
-      sent_this_tick_;  // Peers that have received the positions in a heartbeat since the last tick.
+  // Peers that have received the positions in a heartbeat since the last tick.
+  std::set<base::NodeId> sent_this_tick_;
   bool is_rolled_back_ = false;
 };
 

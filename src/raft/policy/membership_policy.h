@@ -180,8 +180,8 @@ class MembershipPolicy {
   std::map<Member, std::uint64_t> inactive_ticks_;
   std::uint64_t last_led_tick_ = 0;  // The last tick at which this node was the leader.
   std::map<NodeId, NodeHistory> histories_;
-  std::optional<Member>
-      handover_target_;  // The target of an automatic handover whose outcome is not known yet.
+  // The target of an automatic handover whose outcome is not known yet.
+  std::optional<Member> handover_target_;
   StepDownProcedure step_down_;
 };
 

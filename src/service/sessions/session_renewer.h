@@ -51,8 +51,8 @@ class SessionRenewer : public std::enable_shared_from_this<SessionRenewer> {
   std::atomic<bool> was_any_renewed_ = false;
   const std::shared_ptr<node::Permits> check_permits_ = std::make_shared<node::Permits>(kMaxConcurrentChecks);
   std::mutex mutex_;
-  std::unordered_map<chat::SessionHash, Clock::time_point, SessionHasher>
-      next_check_times_;  // Guarded by mutex_.
+  // Guarded by mutex_.
+  std::unordered_map<chat::SessionHash, Clock::time_point, SessionHasher> next_check_times_;
 };
 
 }  // namespace parley::service

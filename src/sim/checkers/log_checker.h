@@ -126,8 +126,8 @@ class LogChecker {
   const raft::FlowConfig flow_;
   std::map<raft::Member, DiskModel> disks_;
   std::map<base::NodeId, raft::Member> current_member_;  // The member whose log is on each node's disk.
-  std::multimap<raft::Member, DiskModel>
-      before_restore_;  // Each restored member's disk just before the restore.
+  // Each restored member's disk just before the restore.
+  std::multimap<raft::Member, DiskModel> before_restore_;
   std::map<raft::Member, std::vector<raft::StorageBatch>> interrupted_batches_;
   std::map<std::pair<raft::Member, raft::Term>, raft::Member> votes_;
   // All configurations that any node has queued for its disk, keyed by their entry's (index, term).
