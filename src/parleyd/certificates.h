@@ -1,5 +1,5 @@
-// Certificates keeps a node's certificate manager up to date, and logs certificate changes and problems for
-// the operator. Used only on the main thread.
+// The class Certificates refreshes the node's tls::CertificateManager, and logs certificate changes and
+// problems for the operator. Used only on the main thread.
 #pragma once
 
 #include <expected>

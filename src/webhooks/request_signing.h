@@ -1,5 +1,5 @@
-// The secret with which outgoing calls are signed, in the form that Standard Webhooks specifies
-// (https://www.standardwebhooks.com). Thread-safe.
+// Signs the requests of outgoing hooks as Standard Webhooks specifies (https://www.standardwebhooks.com).
+// SigningSecret holds the key. Thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -67,7 +67,7 @@ void append_operand(std::string& expression, std::string_view fts_operator, std:
   expression.append(operand);
 }
 
-// Whether `phrase` should also match any plural and verb forms that word_forms() finds for it.
+// Whether `phrase` is a single word whose plural and verb forms, if it has any, should match too.
 bool has_other_forms(const SearchQuery::Phrase& phrase) {
   return !phrase.is_prefix && !phrase.is_exact && !phrase.words.contains(' ');
 }

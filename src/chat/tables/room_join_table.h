@@ -1,6 +1,6 @@
-// RoomJoinTable holds the notices of past joins, and the joins of new accounts that a task has yet to carry
-// out. The tables exist from state format 5 on. Private to chat, and used only on the thread that owns the
-// Store.
+// RoomJoinTable stores the join notices of rooms, and the pending joins that a task will apply for new
+// accounts. The tables exist from state format 5 on. Private to chat, and used only on the thread that owns
+// the Store.
 #pragma once
 
 #include <vector>

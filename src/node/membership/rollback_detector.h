@@ -1,6 +1,6 @@
 // RollbackDetector finds out that a node has lost log entries that it had acknowledged, for example because
-// it runs on a stale disk that was restored from an old copy (docs/protocol.md, rule 14). Such a node must
-// not vote, or it could help to elect a leader that lacks committed entries.
+// the node's disk was restored from an old copy (a stale disk; see docs/protocol.md, rule 14). Such a node
+// must not vote, or it could help to elect a leader that lacks committed entries.
 //
 // Nodes exchange the position up to which each member's log was durable, and record these positions in their
 // own logs so that they survive a restart. A node whose log ends before its recorded position stops sending

@@ -4,8 +4,8 @@ import { QuickSwitcher } from './search/quick_switcher';
 import { lazyComponent } from './state/on_demand';
 import { useView } from './state/view_state';
 
-const InvitationOrResetDialog = lazyComponent(
-  async () => (await import('./account/invitation_or_reset_link')).InvitationOrResetDialog,
+const AccountLinkDialog = lazyComponent(
+  async () => (await import('./account/invitation_or_reset_link')).AccountLinkDialog,
 );
 const DeviceLogin = lazyComponent(async () => (await import('./login_methods/device_login')).DeviceLogin);
 const FactorPrompt = lazyComponent(async () => (await import('./login_methods/add_factor')).FactorPrompt);
@@ -60,8 +60,7 @@ function NamedDialog() {
 export function GlobalDialog() {
   const view = useView();
   const card = view.profileCard.value;
-  if (view.accountLink.value !== null)
-    return <InvitationOrResetDialog accountLink={view.accountLink.value} />;
+  if (view.accountLink.value !== null) return <AccountLinkDialog accountLink={view.accountLink.value} />;
   return (
     <>
       {view.isDeviceLogin.value ? <DeviceLogin /> : <NamedDialog />}

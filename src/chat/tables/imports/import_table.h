@@ -46,7 +46,7 @@ class ImportTable {
   [[nodiscard]] const std::vector<ConversationId>& locked_conversations();
   [[nodiscard]] bool is_locked(ConversationId conversation);
   // Returns an upper bound on the positions of all imported messages, or none if there never was an import.
-  // While a conversation is locked, the bound is `applied`, which is the state's position.
+  // While any conversation is still being imported, the bound is `applied`, the last applied position.
   [[nodiscard]] Position end_of_imports(Position applied);
 
  private:

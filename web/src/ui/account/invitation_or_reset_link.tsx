@@ -24,7 +24,7 @@ function introFor(link: Link | undefined, chat: ChatInfo): string {
 
 // The form for an invitation or password reset link. `leave` returns to the ordinary login form, optionally
 // with a message to show there.
-export function InvitationOrResetForm({
+export function AccountLinkForm({
   accountLink,
   leave,
   chat,
@@ -85,7 +85,7 @@ export function InvitationOrResetForm({
 
 // Shown when a user who is already logged in opens an invitation or reset link. That user may be the admin who created
 // the link.
-export function InvitationOrResetDialog({ accountLink }: { readonly accountLink: AccountLink }) {
+export function AccountLinkDialog({ accountLink }: { readonly accountLink: AccountLink }) {
   const { app, dropAccountLink } = useView();
   const session = app.session.value;
   const lookup = useQuery(() => app.access.link(accountLink.code), [accountLink.code]);

@@ -13,8 +13,8 @@ import { useView } from '../state/view_state';
 import { kFirstAccountIntro, useFirstSetup, Welcome } from './first_visitor';
 import { kRegistrationHints, LoginForm, SsoOnly, type Credentials, type FormProps } from './login_form';
 
-const InvitationOrResetForm = lazyComponent(
-  async () => (await import('./invitation_or_reset_link')).InvitationOrResetForm,
+const AccountLinkForm = lazyComponent(
+  async () => (await import('./invitation_or_reset_link')).AccountLinkForm,
 );
 const SecondStep = lazyComponent(async () => (await import('../login_methods/second_step')).SecondStep);
 
@@ -205,7 +205,7 @@ export function LoginScreen() {
       {accountLink === null ? (
         <LoginOrRegister {...formProps} />
       ) : (
-        <InvitationOrResetForm
+        <AccountLinkForm
           key={accountLink.code}
           accountLink={accountLink}
           leave={(reason) => {
