@@ -88,7 +88,7 @@ lint_clang_tidy() {
   build_targets debug parley_generated_headers >/dev/null ||
     { echo 'clang-tidy: the generated headers could not be built'; return 1; }
   echo "clang-tidy: $(wc -l <<<"$units") files${base:+ changed since ${base:0:10}}"
-  xargs python3 tests/lint/clang_tidy.py build/debug <<<"$units"
+  xargs python3 -B tests/lint/clang_tidy.py build/debug <<<"$units"
 }
 
 help_lint() {
@@ -99,7 +99,9 @@ Checks formatting, includes between layers, the sizes of functions, files and fo
 docs, spelling, the scripts, the web app, and the API definition with its generated reference.
 
 Then runs clang-tidy on the files that have changed since this branch left origin/main. On a branch without commits of
-its own, it runs on the files that the last 10 commits changed.
+its own, it runs on the files that the last 10 commits changed. A file that has passed is skipped until the file, its
+headers, its compiler flags or clang-tidy's version or settings change. To check such files again, delete
+~/.cache/parley/clang-tidy.
 
   --all      run clang-tidy on all files
   --tidy     run only clang-tidy

@@ -5,6 +5,9 @@
 
 clang-tidy spends most of its time on library headers. The files of one target are therefore concatenated and checked
 together. Only if that finds a problem are they checked one by one, so that the report names the right file and line.
+
+A file that has already passed with the same inputs is skipped (see clang_tidy_cache.py). Run this script in the
+repository's root folder.
 """
 import json
 import os
@@ -15,6 +18,8 @@ import tempfile
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+
+from clang_tidy_cache import ClangTidyCache
 
 BATCH_SIZE = 12
 
@@ -50,6 +55,19 @@ def is_clean(build: Path, files: list[Path], flags: tuple[str, ...]) -> bool:
     return not found
 
 
+def check_batch(build: Path, cache: ClangTidyCache, files: list[Path], flags: tuple[str, ...]) -> bool:
+    """Checks the files that have not passed before, and records them if they all pass. Returns whether they did."""
+    keys = {file: cache.key(file, flags) for file in files}
+    unchecked = [file for file in files if not cache.has_passed(keys[file])]
+    if not is_clean(build, unchecked, flags):
+        return False
+    for file in unchecked:
+        # If the file was edited during the check, it is unknown which version clang-tidy has read.
+        if cache.key(file, flags) == keys[file]:
+            cache.record_pass(keys[file])
+    return True
+
+
 def batches(build: Path, files: list[Path]) -> list[tuple[list[Path], tuple[str, ...]]]:
     """Groups the files by target and compiler flags. Returns each batch with its flags."""
     commands = {Path(each["file"]): each["command"] for each in json.loads((build / "compile_commands.json").read_text())}
@@ -62,8 +80,9 @@ def batches(build: Path, files: list[Path]) -> list[tuple[list[Path], tuple[str,
 
 def main() -> int:
     build, *files = (Path(word).absolute() for word in sys.argv[1:])
+    cache = ClangTidyCache(Path.cwd())
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        are_clean = list(pool.map(lambda batch: is_clean(build, *batch), batches(build, files)))
+        are_clean = list(pool.map(lambda batch: check_batch(build, cache, *batch), batches(build, files)))
     return 0 if all(are_clean) else 1
 
 
