@@ -36,8 +36,8 @@ class RotatingCluster {
     EXPECT_TRUE(tls::store_ca(folder(id), [this] { return old_ca; }));
     restart(id);
   }
-  // Simulates a restart of the node, by creating its certificate manager and its task anew from its TLS
-  // folder.
+  // Simulates a restart of the node, by creating its certificate manager and its CaRotation task anew from
+  // its TLS folder.
   void restart(std::uint32_t id, bool allows_plaintext = false) {
     certificate_managers[id] =
         *tls::CertificateManager::open({.node = base::NodeId(id), .folder = folder(id)}, fake.now_unix_s());

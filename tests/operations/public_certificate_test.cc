@@ -25,7 +25,7 @@ constexpr std::int64_t kOneHour_s = 3'600;
 constexpr std::int64_t kOneDay_s = 86'400;
 constexpr const char* kCertifiedDomain = "chat.example.org";
 
-// Three nodes, each with a certificate manager and a task, and the ACME server that they use.
+// Three nodes, each of which can run a PublicCertificateTask, and the ACME server that they use.
 class AcmeCluster {
  public:
   struct Node {

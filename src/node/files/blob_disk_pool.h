@@ -44,7 +44,7 @@ class BlobDiskPool {
 
   // Waits for the running jobs, and destroys the waiting ones without running them.
   void stop() {
-    // A job may call try_run(), so `threads` is declared before the lock and joined after its release.
+    // Join the threads only after the lock is released, because a job that calls try_run() needs the lock.
     std::vector<std::jthread> threads;
     const std::scoped_lock lock(mutex_);
     is_stopped_ = true;

@@ -51,7 +51,7 @@ class SessionRenewer : public std::enable_shared_from_this<SessionRenewer> {
   std::atomic<bool> was_any_renewed_ = false;
   const std::shared_ptr<node::Permits> check_permits_ = std::make_shared<node::Permits>(kMaxConcurrentChecks);
   std::mutex mutex_;
-  // Guarded by mutex_.
+  // For each session, the earliest time at which to check again whether it needs renewal. Guarded by mutex_.
   std::unordered_map<chat::SessionHash, Clock::time_point, SessionHasher> next_check_times_;
 };
 

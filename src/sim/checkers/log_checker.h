@@ -126,7 +126,7 @@ class LogChecker {
   const raft::FlowConfig flow_;
   std::map<raft::Member, DiskModel> disks_;
   std::map<base::NodeId, raft::Member> current_member_;  // The member whose log is on each node's disk.
-  // Each restored member's disk just before the restore.
+  // The contents that a member's disk had just before the simulator replaced the disk with an old copy.
   std::multimap<raft::Member, DiskModel> before_restore_;
   std::map<raft::Member, std::vector<raft::StorageBatch>> interrupted_batches_;
   std::map<std::pair<raft::Member, raft::Term>, raft::Member> votes_;
