@@ -1,1 +1,3 @@
-parley_library(parley_backup SOURCES backup_file.cc backup_format.cc DEPENDS parley_base PkgConfig::zstd PkgConfig::sodium fmt::fmt)
+parley_library(parley_backup
+  SOURCES backup_format.cc interruptible_unpack.cc
+  DEPENDS parley_base PkgConfig::zstd PkgConfig::sodium fmt::fmt)

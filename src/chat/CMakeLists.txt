@@ -28,7 +28,7 @@ parley_library(parley_chat
     sqlite/background_checkpoint.cc sqlite/checksum_vfs.cc sqlite/page_checksums.cc sqlite/sqlite.cc
     sqlite/state_copy.cc sqlite/vfs_file.cc sqlite/wal_rewrite.cc
     tables/access_table.cc tables/account_table.cc tables/audit_table.cc tables/event_table.cc tables/file_table.cc
-    tables/room_join_table.cc tables/login_rate_limit_table.cc tables/message_detail_table.cc tables/message_table.cc
+    tables/room_join_table.cc tables/message_detail_table.cc tables/message_table.cc
     tables/profile_table.cc tables/room_table.cc tables/schema.cc tables/session_table.cc tables/state_row.cc
     tables/store.cc tables/stored_result_table.cc tables/task_table.cc tables/visibility_and_views.cc
     tables/attention/activity_table.cc tables/attention/mention_table.cc tables/attention/preference_table.cc
@@ -42,7 +42,8 @@ parley_library(parley_chat
     apply/apply_imported_messages.cc apply/apply_imports.cc query/reader_imports.cc search/date_filter.cc
     tables/imports/import_table.cc
     apply/apply_login_policy_and_tickets.cc apply/apply_second_factors.cc apply/apply_sso.cc query/reader_logins.cc
-    tables/logins/factor_table.cc tables/logins/login_policy_table.cc tables/logins/sso_table.cc
+    tables/logins/factor_table.cc tables/logins/login_policy_table.cc tables/logins/login_rate_limit_table.cc
+    tables/logins/sso_table.cc
     apply/erasure/apply_erasure.cc apply/erasure/erasure_tasks.cc apply/erasure/message_eraser.cc
     query/reader_erasure.cc tables/erasure/erasure_table.cc tables/erasure/retention_table.cc
   DEPENDS parley_base parley_chat_text parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium

@@ -23,7 +23,8 @@ parley_library(parley_lab_simulation
     simulation/event_queue.cc simulation/links.cc simulation/recorder.cc simulation/simulated_network.cc
     simulation/simulated_server.cc simulation/simulated_users.cc simulation/simulator.cc
     checkers/checkers.cc checkers/promises.cc
-    experiment/comparison.cc experiment/comparison_report.cc experiment/gains.cc experiment/message_texts.cc
+    experiment/availability_and_cost.cc experiment/comparison.cc experiment/comparison_report.cc
+    experiment/message_texts.cc
     experiment/parallel_runs.cc experiment/run.cc experiment/schedule_generator.cc
     search/counterexample_search.cc search/minimization.cc search/schedule_enumeration.cc
     trace/examples.cc trace/trace_file.cc ${CMAKE_CURRENT_BINARY_DIR}/example_files.cc

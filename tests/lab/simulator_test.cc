@@ -8,7 +8,7 @@
 #include <set>
 #include <stdexcept>
 
-#include "lab/experiment/gains.h"
+#include "lab/experiment/availability_and_cost.h"
 #include "lab/simulation/links.h"
 
 namespace parley::lab {

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "backup/backup_file.h"
+#include "backup/interruptible_unpack.h"
 #include "base/hex.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"

@@ -10,7 +10,7 @@
 #include <optional>
 #include <span>
 
-#include "backup/backup_file.h"
+#include "backup/interruptible_unpack.h"
 #include "base/hex.h"
 #include "base/text/format_size.h"
 #include "base/text/terminal_escaping.h"

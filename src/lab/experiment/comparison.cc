@@ -8,8 +8,8 @@
 namespace parley::lab {
 namespace {
 
-// Availability and write cost (see gains.h) vary little from run to run, so measuring them takes far fewer
-// runs than checking the promises.
+// Availability and write cost (see availability_and_cost.h) vary little from run to run, so measuring them
+// takes far fewer runs than checking the promises.
 constexpr std::uint64_t kSchedulesPerGainsRound = 200;
 constexpr std::uint64_t kMaxGainsRounds = 50;
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "lab/checkers/promises.h"
-#include "lab/experiment/gains.h"
+#include "lab/experiment/availability_and_cost.h"
 #include "lab/experiment/schedule_generator.h"
 #include "lab/protocol/protocol.h"
 

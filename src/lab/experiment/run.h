@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "lab/experiment/gains.h"
+#include "lab/experiment/availability_and_cost.h"
 #include "lab/protocol/protocol.h"
 #include "lab/simulation/run_record.h"
 #include "lab/simulation/schedule.h"

@@ -1,4 +1,4 @@
-#include "lab/experiment/gains.h"
+#include "lab/experiment/availability_and_cost.h"
 
 #include <bit>
 

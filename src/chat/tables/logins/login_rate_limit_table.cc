@@ -1,4 +1,4 @@
-#include "chat/tables/login_rate_limit_table.h"
+#include "chat/tables/logins/login_rate_limit_table.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "backup/backup_file.h"
+#include "backup/interruptible_unpack.h"
 
 #include <fcntl.h>
 #include <poll.h>
