@@ -28,7 +28,7 @@ parley_library(parley_chat
     sqlite/background_checkpoint.cc sqlite/checksum_vfs.cc sqlite/page_checksums.cc sqlite/sqlite.cc
     sqlite/state_copy.cc sqlite/vfs_file.cc sqlite/wal_rewrite.cc
     tables/access_table.cc tables/account_table.cc tables/audit_table.cc tables/event_table.cc tables/file_table.cc
-    tables/room_join_table.cc tables/message_detail_table.cc tables/message_table.cc
+    tables/conversation_table.cc tables/room_join_table.cc tables/message_detail_table.cc tables/message_table.cc
     tables/profile_table.cc tables/room_table.cc tables/schema.cc tables/session_table.cc tables/state_row.cc
     tables/store.cc tables/stored_result_table.cc tables/task_table.cc tables/visibility_and_views.cc
     tables/attention/activity_table.cc tables/attention/mention_table.cc tables/attention/preference_table.cc

@@ -16,6 +16,7 @@
 #include "chat/tables/attention/preference_table.h"
 #include "chat/tables/attention/thread_table.h"
 #include "chat/tables/audit_table.h"
+#include "chat/tables/conversation_table.h"
 #include "chat/tables/erasure/erasure_table.h"
 #include "chat/tables/erasure/retention_table.h"
 #include "chat/tables/event_table.h"
