@@ -3,8 +3,8 @@ pkg_check_modules(md4c REQUIRED IMPORTED_TARGET GLOBAL md4c)
 parley_library(parley_service
   SOURCES
     call.cc common_errors.cc forwarded_call_handler.cc password_pool.cc service.cc status_ticker.cc stream.cc
-    auth/authorization.cc auth/download_tickets.cc auth/password_verification.cc auth/new_password.cc
-    auth/random_values.cc auth/state_format_gate.cc
+    auth/authorized_reads.cc auth/authorized_writes.cc auth/bearer_token.cc auth/download_tickets.cc
+    auth/password_verification.cc auth/new_password.cc auth/random_values.cc auth/state_format_gate.cc
     encoding/api_conversion.cc encoding/error_codec.cc encoding/event_view_cache.cc
     handlers/account_handlers.cc handlers/admin_handlers.cc handlers/admin_operation_errors.cc
     handlers/admin_operation_handlers.cc handlers/batch_send_handler.cc handlers/edit_reaction_pin_handlers.cc

@@ -111,6 +111,8 @@ class CallBase : public std::enable_shared_from_this<CallBase> {
   google::protobuf::Arena arena_;
 };
 
+using CallBasePtr = std::shared_ptr<CallBase>;
+
 template <class Request, class Response>
 class Call : public CallBase {
  public:

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "chat/model/request_validation.h"
+#include "service/auth/authorized_reads.h"
 #include "service/request_validation.h"
 
 namespace parley::service {

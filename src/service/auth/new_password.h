@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "service/auth/authorization.h"
+#include "service/call.h"
 
 namespace parley::service {
 

@@ -11,6 +11,10 @@
 #include "chat/model/errors.h"
 #include "chat/model/format_limits.h"
 #include "chat/model/session_token.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
+#include "service/auth/bearer_token.h"
+#include "service/auth/random_values.h"
 #include "service/auth/state_format_gate.h"
 #include "service/request_validation.h"
 

@@ -10,7 +10,8 @@
 #include <functional>
 #include <string>
 
-#include "service/auth/authorization.h"
+#include "service/auth/authorized_writes.h"
+#include "service/call.h"
 
 namespace parley::service {
 

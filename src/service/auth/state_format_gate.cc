@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "service/auth/authorization.h"
+#include "service/auth/authorized_reads.h"
 #include "service/request_validation.h"
 
 namespace parley::service {
@@ -36,40 +36,6 @@ void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat for
                            then();
                          }
                        });
-}
-
-void write_session_command(const CallBasePtr& call, const std::string& request_id, chat::Command command,
-                           WriteCallback on_success) {
-  const auto id = parse_or_generate_request_id(*call, request_id);
-  if (fail_if_error(*call, id)) {
-    return;
-  }
-  const chat::StateFormat format = chat::required_format(command);
-  const chat::RequestKey key{*id, chat::content_digest(command)};
-  MakeCommand make_command = [key, command = std::move(command)](const chat::Principal& principal) mutable {
-    std::visit(
-        [&](auto& c) {
-          if constexpr (requires {
-                          c.request;
-                          c.principal;
-                        }) {
-            c.request = key;
-            c.principal = principal;
-          }
-        },
-        command);
-    return std::move(command);
-  };
-  // This is the fast path, which most writes take. It skips require_format() and the closure that it needs.
-  if (call->service().format >= format) {
-    write_as_session(call, std::move(make_command), std::move(on_success));
-    return;
-  }
-  require_format(
-      call, format,
-      [call, make_command = std::move(make_command), on_success = std::move(on_success)]() mutable {
-        write_as_session(call, std::move(make_command), std::move(on_success));
-      });
 }
 
 std::optional<chat::Origin> origin_if_supported(const CallBase& call) {

@@ -6,7 +6,6 @@
 #include <memory>
 #include <optional>
 
-#include "service/auth/authorization.h"
 #include "service/call.h"
 
 namespace parley::service {
@@ -20,15 +19,6 @@ namespace parley::service {
 // Runs `then` if commands of `format` may be proposed. Otherwise fails the call with UPGRADE_UNFINISHED.
 void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat format,
                     std::move_only_function<void()> then);
-
-// Checks that the command's state format may be used, fills in its request key and principal, and proposes it
-// with write_as_session().
-void write_session_command(const CallBasePtr& call, const std::string& request_id, chat::Command command,
-                           WriteCallback on_success);
-// Like the overload above, for a write whose response contains only the position.
-void write_session_command(const auto& call, chat::Command command) {
-  write_session_command(call, call->request().request_id(), std::move(command), respond_with_position(call));
-}
 
 // Returns the call's origin (its address and program), for a command in which the origin is optional. The
 // origin's `format` is set to the newest state format that all members support. Returns nullopt if that

@@ -5,6 +5,8 @@
 
 #include "chat/model/errors.h"
 #include "chat/model/request_validation.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
 #include "service/auth/new_password.h"
 #include "service/auth/password_verification.h"
 #include "service/auth/state_format_gate.h"

@@ -1,7 +1,8 @@
 // The handlers of GetRegistration, SetRegistration, ListPeople, SetStanding, ListAuditLog, SetChatName and
 // SetDefaultRoom.
 #include "chat/model/text_normalization.h"
-#include "service/auth/authorization.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
 #include "service/request_validation.h"

@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "service/auth/authorization.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/bearer_token.h"
 #include "service/common_errors.h"
 
 namespace parley::service {

@@ -1,6 +1,7 @@
 // The handlers for a single existing message: GetMessage, EditMessage, RetractMessage, React and PinMessage.
 #include "chat/model/text_normalization.h"
-#include "service/auth/state_format_gate.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
 #include "service/handlers/mention_resolver.h"

@@ -1,6 +1,6 @@
 // The handlers that rename and erase accounts, delete rooms, and set and read retention periods.
-#include "service/auth/admin_command.h"
-#include "service/auth/authorization.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
 #include "service/request_validation.h"

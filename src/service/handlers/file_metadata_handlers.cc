@@ -1,6 +1,8 @@
 // The handlers that create, list and delete files, manage file limits and set pictures. They use only the
 // state. The handlers that transfer a file's bytes are in upload_download_handlers.cc.
 #include "chat/model/text_normalization.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
 #include "service/auth/download_tickets.h"
 #include "service/auth/state_format_gate.h"
 #include "service/handlers.h"

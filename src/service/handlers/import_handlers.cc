@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "service/auth/authorized_reads.h"
 #include "service/auth/state_format_gate.h"
 #include "service/handlers.h"
 #include "service/handlers/media_types.h"

@@ -7,6 +7,9 @@
 #include <utility>
 
 #include "chat/model/integration_types.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
+#include "service/auth/random_values.h"
 #include "service/handlers.h"
 #include "service/handlers/integration_calls.h"
 #include "service/handlers/mention_resolver.h"

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "service/auth/authorization.h"
+#include "service/call.h"
 #include "service/integrations_api.h"
 #include "service/request_validation.h"
 

@@ -3,7 +3,8 @@
 #include <utility>
 
 #include "chat/model/integration_types.h"
-#include "service/auth/admin_command.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
 #include "service/handlers.h"
 #include "service/handlers/integration_calls.h"
 

@@ -1,8 +1,10 @@
 // The handlers for invitation links and password reset links: CreateInvitation, CreateResetLink, GetLink,
 // ListLinks, RevokeLink and ResetPassword.
 #include "chat/model/format_limits.h"
-#include "service/auth/authorization.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
 #include "service/auth/new_password.h"
+#include "service/auth/random_values.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
 #include "service/request_validation.h"

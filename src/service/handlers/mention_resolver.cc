@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "chat/model/format_limits.h"
+#include "service/auth/authorized_writes.h"
+#include "service/auth/bearer_token.h"
 #include "service/auth/state_format_gate.h"
 #include "service/markdown/mentions.h"
 #include "service/request_validation.h"

@@ -8,7 +8,8 @@
 #include <vector>
 
 #include "chat/commands/message_commands.h"
-#include "service/auth/authorization.h"
+#include "service/auth/authorized_writes.h"
+#include "service/call.h"
 
 namespace parley::service {
 

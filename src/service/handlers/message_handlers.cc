@@ -7,8 +7,9 @@
 #include <utility>
 
 #include "chat/model/request_validation.h"
-#include "service/auth/authorization.h"
-#include "service/auth/state_format_gate.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
+#include "service/auth/bearer_token.h"
 #include "service/encoding/api_conversion.h"
 #include "service/encoding/message_list_writer.h"
 #include "service/handlers.h"

@@ -2,7 +2,7 @@
 // own threads do the blocking work. The method table restricts every method except GetHealth to the operator.
 #include <utility>
 
-#include "service/auth/authorization.h"
+#include "service/auth/authorized_reads.h"
 #include "service/handlers.h"
 #include "service/operations_api.h"
 

@@ -1,6 +1,8 @@
 // The handlers of GetPreferences, SetConversationPreference and SetQuietHours.
 #include <algorithm>
 
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
 #include "service/auth/state_format_gate.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"

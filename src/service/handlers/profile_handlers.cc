@@ -1,6 +1,7 @@
 // The handlers of SetProfile, GetProfiles and FindPeople.
 #include "chat/model/text_normalization.h"
-#include "service/auth/state_format_gate.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
 #include "service/request_validation.h"

@@ -6,7 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "service/auth/authorization.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/bearer_token.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
 

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "service/auth/authorization.h"
+#include "service/auth/authorized_reads.h"
 #include "service/handlers.h"
 #include "service/request_validation.h"
 

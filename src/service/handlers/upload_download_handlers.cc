@@ -5,6 +5,9 @@
 #include <vector>
 
 #include "blobs/store.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
+#include "service/auth/bearer_token.h"
 #include "service/auth/state_format_gate.h"
 #include "service/handlers.h"
 #include "service/request_validation.h"

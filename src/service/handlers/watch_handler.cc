@@ -3,7 +3,8 @@
 #include <utility>
 #include <variant>
 
-#include "service/auth/authorization.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/bearer_token.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
 #include "service/request_validation.h"

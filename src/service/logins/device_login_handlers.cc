@@ -1,7 +1,10 @@
 // The handlers with which a program without a browser logs in: BeginDeviceLogin, ApproveDeviceLogin and
 // FinishDeviceLogin.
 #include "base/net/web_address.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
 #include "service/auth/password_verification.h"
+#include "service/auth/random_values.h"
 #include "service/auth/state_format_gate.h"
 #include "service/handlers.h"
 #include "service/logins/device_code.h"

@@ -5,6 +5,7 @@
 
 #include "base/base64.h"
 #include "identity/totp.h"
+#include "service/auth/bearer_token.h"
 
 namespace parley::service {
 

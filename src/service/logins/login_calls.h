@@ -10,7 +10,9 @@
 #include <utility>
 
 #include "identity/error.h"
-#include "service/auth/authorization.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/authorized_writes.h"
+#include "service/call.h"
 #include "service/logins/sealing.h"
 #include "service/request_validation.h"
 

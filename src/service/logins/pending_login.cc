@@ -6,6 +6,8 @@
 #include "base/net/web_address.h"
 #include "identity/passkeys.h"
 #include "identity/recovery_codes.h"
+#include "service/auth/authorized_reads.h"
+#include "service/auth/random_values.h"
 #include "service/handlers.h"
 #include "service/logins/login_calls.h"
 

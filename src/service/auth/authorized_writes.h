@@ -1,53 +1,23 @@
-// Authenticates callers, and runs reads and writes on their behalf (docs/protocol.md, rules 4 and 5). A token
-// identifies a session, and a session belongs to an account. A read checks the session in the same read
-// snapshot as its data. A write puts the session into its command, and the state machine checks the session
-// when it applies the command.
+// Proposes a handler's command on behalf of the caller (docs/protocol.md, rules 4 and 5). The command names
+// the caller's session, and the state machine checks that session when it applies the command. Most handlers
+// need only write_session_command() or write_admin_command(), at the end of this file.
 //
 // Unless stated otherwise, a function that fails ends the call and does not run its callback. The functions
 // may be called on any thread. Internal to src/service.
 #pragma once
 
 #include <functional>
-#include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "chat/commands/command.h"
 #include "chat/model/command_result.h"
 #include "chat/query/reader.h"
-#include "service/auth/random_values.h"
 #include "service/call.h"
+#include "service/request_validation.h"
 
 namespace parley::service {
-
-using CallBasePtr = std::shared_ptr<CallBase>;
-
-// Returns the session that the token in "Bearer TOKEN" identifies. Checks only the token's format and
-// authentication tag, not whether the session still exists.
-[[nodiscard]] base::Result<chat::SessionHash> session_from_token(const node::ChatNode& node,
-                                                                 const std::string& authorization);
-
-using SessionQuery = std::move_only_function<void(chat::Reader& reader, const chat::SessionInfo& caller,
-                                                  const node::AsOf& as_of)>;
-// Runs `query` in a read snapshot that contains the caller's session. If `stale` is true, reads the local
-// state without a read barrier. A session that is missing from that state is looked up again after a barrier,
-// and is refused only if it is still missing.
-void read_as_session(const CallBasePtr& call, bool stale, SessionQuery query);
-// Like read_as_session(), but without the ReadThrottle, and for a stream or a download, which has no call to
-// fail. Errors are passed to `on_error` instead.
-void read_with_session(Service::State& service, const chat::SessionHash& session, node::Deadline deadline,
-                       bool stale, SessionQuery query, std::move_only_function<void(base::Error)> on_error);
-
-using Query = std::move_only_function<void(chat::Reader& reader, const node::AsOf& as_of)>;
-// Runs `query` without requiring a token.
-void read_unauthenticated(const CallBasePtr& call, bool stale, Query query);
-// Runs `query` linearizably if the caller is the operator, or is an admin in that same read snapshot.
-void read_as_admin(const CallBasePtr& call, Query query);
-using ViewerQuery =
-    std::move_only_function<void(chat::Reader& reader, chat::AccountId viewer, const node::AsOf& as_of)>;
-// Like read_as_admin(), for a query that hides private rooms from admins who are not members. `viewer` is the
-// admin's account, or none for the operator.
-void read_as_admin_viewer(const CallBasePtr& call, ViewerQuery query);
-[[nodiscard]] base::Result<void> check_admin(chat::Reader& reader, chat::AccountId account);
 
 // Builds a write's command for the authenticated caller. It is called at most once for each write.
 using MakeCommand = std::function<chat::Command(const chat::Principal&)>;
@@ -114,5 +84,39 @@ void write_command(const CallBasePtr& call, chat::Command command, WriteCallback
 // forwarding uses the same id. The client cannot safely retry a write that it sent without an id.
 [[nodiscard]] base::Result<base::RequestId> parse_or_generate_request_id(CallBase& call,
                                                                          const std::string& text);
+
+// Checks that the command's state format may be used, fills in its request key and principal, and proposes it
+// with write_as_session().
+void write_session_command(const CallBasePtr& call, const std::string& request_id, chat::Command command,
+                           WriteCallback on_success);
+// Like the overload above, for a write whose response contains only the position.
+void write_session_command(const auto& call, chat::Command command) {
+  write_session_command(call, call->request().request_id(), std::move(command), respond_with_position(call));
+}
+
+// Fills in the request key, the principal and the origin of an admin's command, and proposes it with
+// write_as_admin(). If `request_id` is empty, an id is generated.
+template <class Command>
+void write_admin_command(const CallBasePtr& call, const std::string& request_id, Command command,
+                         WriteCallback on_success) {
+  const auto id = parse_or_generate_request_id(*call, request_id);
+  if (fail_if_error(*call, id)) {
+    return;
+  }
+  command.request.id = *id;
+  command.origin = call->origin();
+  write_as_admin(
+      call,
+      [command = std::move(command)](const std::optional<chat::Principal>& principal) mutable {
+        command.principal = principal;
+        return with_content_digest(command);
+      },
+      std::move(on_success), Command::kSinceFormat);
+}
+
+// Like the overload above, for a request that has a request id and whose response contains only the position.
+void write_admin_command(const auto& call, auto command) {
+  write_admin_command(call, call->request().request_id(), std::move(command), respond_with_position(call));
+}
 
 }  // namespace parley::service

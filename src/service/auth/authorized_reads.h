@@ -1,0 +1,40 @@
+// Runs a handler's query on behalf of the caller (docs/protocol.md, rules 4 and 5). The caller's session and
+// admin rights are checked in the same read snapshot as the query runs in, so they cannot change between the
+// check and the query.
+//
+// Unless stated otherwise, a function that fails ends the call and does not run its callback. The functions
+// may be called on any thread. Internal to src/service.
+#pragma once
+
+#include <functional>
+
+#include "chat/query/reader.h"
+#include "service/call.h"
+
+namespace parley::service {
+
+using SessionQuery = std::move_only_function<void(chat::Reader& reader, const chat::SessionInfo& caller,
+                                                  const node::AsOf& as_of)>;
+// Runs `query` in a read snapshot that contains the caller's session. If `stale` is true, reads the local
+// state without a read barrier. A session that is missing from that state is looked up again after a barrier,
+// and is refused only if it is still missing.
+void read_as_session(const CallBasePtr& call, bool stale, SessionQuery query);
+// Like read_as_session(), but without the ReadThrottle, and for a stream or a download, which has no call to
+// fail. Errors are passed to `on_error` instead.
+void read_with_session(Service::State& service, const chat::SessionHash& session, node::Deadline deadline,
+                       bool stale, SessionQuery query, std::move_only_function<void(base::Error)> on_error);
+
+using Query = std::move_only_function<void(chat::Reader& reader, const node::AsOf& as_of)>;
+// Runs `query` without requiring a token.
+void read_unauthenticated(const CallBasePtr& call, bool stale, Query query);
+// Runs `query` linearizably if the caller is the operator, or is an admin in that same read snapshot.
+void read_as_admin(const CallBasePtr& call, Query query);
+using ViewerQuery =
+    std::move_only_function<void(chat::Reader& reader, chat::AccountId viewer, const node::AsOf& as_of)>;
+// Like read_as_admin(), for a query that hides private rooms from admins who are not members. `viewer` is the
+// admin's account, or none for the operator.
+void read_as_admin_viewer(const CallBasePtr& call, ViewerQuery query);
+// Returns an error unless `account` is an admin.
+[[nodiscard]] base::Result<void> check_admin(chat::Reader& reader, chat::AccountId account);
+
+}  // namespace parley::service
