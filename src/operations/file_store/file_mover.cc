@@ -43,29 +43,10 @@ base::Error move_error(std::string message) {
   return base::refused(base::Code::failed_precondition, "MOVE_BLOCKED", std::move(message));
 }
 
-// Whether an object may be deleted. `objects` is the listing of its bucket.
-bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& objects,
-               const node::ChunkRange& range) {
-  if (range.view.record.phase == FilePhase::emptying) {
-    // This cannot delete an object that a later move to the store relies on. That move first raises the
-    // deletion fence to at least this position, and nodes rely only on objects above the fence.
-    return object.position <= range.view.position;
-  }
-  if (object.position > range.view.record.deletion_fence) {
-    return false;
-  }
-  // The object is at or below the deletion fence, so its upload was in the log before `range` was read. If
-  // `range` lacks the chunk, no file uses it any more. An object is also unused if a newer one replaces it.
-  const auto chunk = node::find_chunk(range, object.hash);
-  const auto newest = newest_object(objects, object.hash);
-  return !chunk || (newest != object && newest->size_bytes == chunk->size_bytes);
-}
-
 }  // namespace
 
 std::chrono::milliseconds FileMover::run_once(const std::stop_token& stop) {
   const bool is_in_charge = cluster_.is_leader() && cluster_.may_act();
-  silent_member_ = {};
   if (!is_in_charge) {
     guard_.restart_wait();
   }
@@ -75,7 +56,8 @@ std::chrono::milliseconds FileMover::run_once(const std::stop_token& stop) {
   log_if_new(message);
   const std::scoped_lock lock(mutex_);
   problem_ = message;
-  blockers_ = {.has_found_fork = is_in_charge && guard_.has_found_fork(), .silent_member = silent_member_};
+  blockers_ = {.has_found_fork = is_in_charge && guard_.has_found_fork(),
+               .silent_member = collector_.take_silent_member()};
   return std::chrono::seconds(!next ? 3 : *next == Next::later ? 1 : 0);
 }
 
@@ -112,7 +94,7 @@ FileMover::Step FileMover::step() {
     return std::unexpected(view.error());
   }
   if (std::exchange(known_version_, view->version) != view->version) {
-    next_bucket_ = 0;
+    collector_.restart_pass();
     has_finished_survey_ = false;
     guard_.restart_wait();
   }
@@ -306,8 +288,8 @@ FileMover::Step FileMover::finish_copying_back(View view) {
 
 FileMover::Step FileMover::sweep(View view) {
   const std::int64_t now_unix_s = cluster_.now_unix_s();
-  if (next_bucket_ < base::kBucketCount) {
-    const auto deleted = delete_unused_objects(view);
+  if (!collector_.has_finished_pass()) {
+    const auto deleted = collector_.delete_unused_objects(view);
     return deleted ? Step(*deleted ? Next::at_once : Next::later) : std::unexpected(deleted.error());
   }
   if (std::abs(now_unix_s - view.record.swept_unix_s) < kSweepInterval.count()) {
@@ -320,65 +302,11 @@ FileMover::Step FileMover::sweep(View view) {
 }
 
 FileMover::Step FileMover::empty_store(const View& view) {
-  if (next_bucket_ == base::kBucketCount) {
+  if (collector_.has_finished_pass()) {
     return enter_phase(view, FilePhase::on_nodes);
   }
-  const auto deleted = delete_unused_objects(view);
+  const auto deleted = collector_.delete_unused_objects(view);
   return deleted ? Step(*deleted ? Next::at_once : Next::later) : std::unexpected(deleted.error());
-}
-
-bool FileMover::may_be_making_backup() {
-  bool is_making_backup = false;
-  for (const auto& [id, report] : cluster_.ask_members({})) {
-    if (report) {
-      is_making_backup = is_making_backup || report->is_making_backup;
-    } else if (report.error().code != base::Code::unimplemented) {  // An older release never reads the store.
-      silent_member_ = id;
-    }
-  }
-  was_postponed_by_backup_ = is_making_backup || !silent_member_.is_none();
-  return was_postponed_by_backup_;
-}
-
-base::Result<bool> FileMover::delete_unused_objects(const View& view) {
-  const auto store = open_(view.record);
-  const auto has_waited = store ? guard_.has_waited(*store) : std::unexpected(store.error());
-  if (!has_waited || !*has_waited) {
-    return has_waited;
-  }
-  // This check only saves reading the state every second for as long as a member is down.
-  if (was_postponed_by_backup_ && may_be_making_backup()) {
-    return false;
-  }
-  const auto range = cluster_.read_range(next_bucket_);
-  if (!range) {
-    return std::unexpected(range.error());
-  }
-  // A backup that began before the read may still need the chunks of files that have since been deleted.
-  if (range->view.version != view.version || may_be_making_backup()) {
-    return false;
-  }
-  for (; next_bucket_ < range->referenced.next_bucket; ++next_bucket_) {
-    const auto objects = store->list(next_bucket_);
-    if (!objects) {
-      return std::unexpected(objects.error());
-    }
-    std::vector<ChunkObject> unused;
-    std::ranges::copy_if(*objects, std::back_inserter(unused),
-                         [&](const ChunkObject& object) { return is_unused(object, *objects, *range); });
-    if (unused.empty()) {
-      continue;
-    }
-    if (const auto is_sole_user = guard_.is_sole_user(*store); !is_sole_user || !*is_sole_user) {
-      return is_sole_user;
-    }
-    const auto removed =
-        cluster_.run_jobs(unused.size(), [&](std::size_t index) { return store->remove(unused[index]); });
-    if (!removed) {
-      return std::unexpected(removed.error());
-    }
-  }
-  return true;
 }
 
 }  // namespace parley::operations

@@ -1,5 +1,5 @@
 // FileMover is the task with which the leader moves the contents of files to the file store and back, and
-// deletes the store's unused objects (docs/protocol.md, rule 24). A move begins when the settings of all
+// runs the store's GarbageCollector (docs/protocol.md, rule 24). A move begins when the settings of all
 // members ask for it.
 //
 // Each run does one step. The phase and the progress of copying are stored in the file storage record by
@@ -18,6 +18,7 @@
 #include "operations/file_store/chunk_store.h"
 #include "operations/file_store/file_cluster.h"
 #include "operations/file_store/fork_guard.h"
+#include "operations/file_store/garbage_collector.h"
 
 namespace parley::operations {
 
@@ -53,11 +54,6 @@ class FileMover final : public Task {
   [[nodiscard]] Step finish_copying_back(View view);
   [[nodiscard]] Step sweep(View view);
   [[nodiscard]] Step empty_store(const View& view);
-  // Deletes the unused objects in the next few buckets. Returns false if the deletion must wait, or if the
-  // record has changed since `view` was read.
-  [[nodiscard]] base::Result<bool> delete_unused_objects(const View& view);
-  // Asks all members, and returns false only if none of them can be making a backup from the store.
-  [[nodiscard]] bool may_be_making_backup();
   // `problem` is the reason why the last step failed, or empty if it succeeded.
   void log_if_new(const std::string& problem);
 
@@ -65,13 +61,11 @@ class FileMover final : public Task {
   const OpenStore open_;
   const std::size_t chunks_per_step_;
   ForkGuard guard_;
-  // The version of the file storage record that the last step read. A new version resets the next two fields,
-  // and restarts the delay that ForkGuard requires before objects may be deleted.
+  GarbageCollector collector_{cluster_, open_, guard_};
+  // The version of the file storage record that the last step read. A new version resets the next field, and
+  // restarts both the collector's pass and the delay that ForkGuard requires before objects may be deleted.
   base::Position known_version_;
-  unsigned next_bucket_ = 0;  // Where the running sweep, or the emptying of the store, continues.
   bool has_finished_survey_ = false;
-  bool was_postponed_by_backup_ = false;  // The last result of may_be_making_backup().
-  base::NodeId silent_member_;            // The member that held up the deletion in this step, or none.
   std::string logged_problem_;
   std::chrono::seconds logged_at_{};  // Since the Unix epoch.
   mutable std::mutex mutex_;          // Guards the fields below.

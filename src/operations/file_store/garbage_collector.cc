@@ -1,0 +1,84 @@
+#include "operations/file_store/garbage_collector.h"
+
+#include <algorithm>
+#include <iterator>
+#include <vector>
+
+namespace parley::operations {
+namespace {
+
+// Whether an object may be deleted. `objects` is the listing of its bucket.
+bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& objects,
+               const node::ChunkRange& range) {
+  if (range.view.record.phase == node::FilePhase::emptying) {
+    // This cannot delete an object that a later move to the store relies on. That move first raises the
+    // deletion fence to at least this position, and nodes rely only on objects above the fence.
+    return object.position <= range.view.position;
+  }
+  if (object.position > range.view.record.deletion_fence) {
+    return false;
+  }
+  // The object is at or below the deletion fence, so its upload was in the log before `range` was read. If
+  // `range` lacks the chunk, no file uses it any more. An object is also unused if a newer one replaces it.
+  const auto chunk = node::find_chunk(range, object.hash);
+  const auto newest = newest_object(objects, object.hash);
+  return !chunk || (newest != object && newest->size_bytes == chunk->size_bytes);
+}
+
+}  // namespace
+
+bool GarbageCollector::may_be_making_backup() {
+  bool is_making_backup = false;
+  for (const auto& [id, report] : cluster_.ask_members({})) {
+    if (report) {
+      is_making_backup = is_making_backup || report->is_making_backup;
+    } else if (report.error().code != base::Code::unimplemented) {  // An older release never reads the store.
+      silent_member_ = id;
+    }
+  }
+  was_postponed_by_backup_ = is_making_backup || !silent_member_.is_none();
+  return was_postponed_by_backup_;
+}
+
+base::Result<bool> GarbageCollector::delete_unused_objects(const node::FileStorageView& view) {
+  const auto store = open_(view.record);
+  const auto has_waited = store ? guard_.has_waited(*store) : std::unexpected(store.error());
+  if (!has_waited || !*has_waited) {
+    return has_waited;
+  }
+  // This check only saves reading the state every second for as long as a member is down.
+  if (was_postponed_by_backup_ && may_be_making_backup()) {
+    return false;
+  }
+  const auto range = cluster_.read_range(next_bucket_);
+  if (!range) {
+    return std::unexpected(range.error());
+  }
+  // A backup that began before the read may still need the chunks of files that have since been deleted.
+  if (range->view.version != view.version || may_be_making_backup()) {
+    return false;
+  }
+  for (; next_bucket_ < range->referenced.next_bucket; ++next_bucket_) {
+    const auto objects = store->list(next_bucket_);
+    if (!objects) {
+      return std::unexpected(objects.error());
+    }
+    std::vector<ChunkObject> unused;
+    std::ranges::copy_if(*objects, std::back_inserter(unused),
+                         [&](const ChunkObject& object) { return is_unused(object, *objects, *range); });
+    if (unused.empty()) {
+      continue;
+    }
+    if (const auto is_sole_user = guard_.is_sole_user(*store); !is_sole_user || !*is_sole_user) {
+      return is_sole_user;
+    }
+    const auto removed =
+        cluster_.run_jobs(unused.size(), [&](std::size_t index) { return store->remove(unused[index]); });
+    if (!removed) {
+      return std::unexpected(removed.error());
+    }
+  }
+  return true;
+}
+
+}  // namespace parley::operations
