@@ -1,4 +1,5 @@
-// A bot that answers "ping" with "pong", exactly once, even if a node or the bot itself fails. See README.md.
+// A bot that answers each "ping" with exactly one "pong", even if a node fails or the bot is stopped briefly.
+// See README.md.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 

@@ -449,7 +449,7 @@ StateResult<bool> StateMachine::checkpoint_if_due() {
   return state_->run_or_roll_back([&] {
     State& state = *state_;
     const std::uint64_t limit = state.options.checkpoint_wal_size_bytes;
-    // The WAL gets this large if the disk cannot keep up, or if a slow reader holds an old snapshot.
+    // SQLite's WAL gets this large if the disk cannot keep up, or if a reader holds an old read snapshot.
     const bool must_shrink = state.wal_exceeds(limit * kBlockingCheckpointFactor, 0) &&
                              state.wal_exceeds(limit, state.waited_at_frames);
     if (state.background_checkpoint && !must_shrink && !is_background_checkpoint_done()) {

@@ -49,9 +49,9 @@ Limits within_record_size(Limits limits) {
 // Fills in `record.lagging` with at most `limit` entries, and lowers `record.shared` so that no omitted
 // receiver is behind it. The next leader may then repeat deliveries to those receivers, but skips none.
 //
-// Hooks are listed first, even those that are up to date, so that they keep their own positions. The outage
-// of a large push service can lower `record.shared` by a day, and an unlisted hook would then get a day of
-// calls again after a failover. Subscriptions come next, the farthest behind first.
+// Hooks have priority, even those that are up to date. The outage of a large push service can lower
+// `record.shared` by a day, and an unlisted hook would then get a day of calls again after a failover.
+// Subscriptions come next, the farthest behind first. A receiver at the final `record.shared` needs no entry.
 void list_positions(std::vector<Positions::Lagging> hooks, std::vector<Positions::Lagging> subscriptions,
                     std::size_t limit, Positions& record) {
   const auto farthest_first = [](const Positions::Lagging& entry) {

@@ -4,7 +4,7 @@
 // minutes after a comparison has found a difference. Each node hashes its rows as of that entry and sends the
 // hash to the other members. Each node then decides for itself whether its own state has diverged.
 //
-// Passive. Used only by the core loop, on the network thread.
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 // and the node that answers proves its identity, so a cluster whose addresses have all changed can reconnect.
 // A node with an empty log or without a leader also dials the `--join` addresses.
 //
-// Used only by the core loop, on the network thread.
+// Used only on the core thread.
 #pragma once
 
 #include <map>

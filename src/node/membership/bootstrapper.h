@@ -8,7 +8,7 @@
 //      entry names and that reports an empty log.
 //   4. A node accepts an offer only if its log is empty and the offer names its current incarnation.
 //
-// Passive. Used only by the core loop, on the network thread.
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <array>

@@ -5,7 +5,7 @@
 // It also exchanges messages with two kinds of nodes that cannot learn their status from the log: nodes that
 // were removed while they were offline, and nodes whose log was rolled back.
 //
-// Passive. Used only by the core loop, on the network thread.
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <cstdint>

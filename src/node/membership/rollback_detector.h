@@ -12,7 +12,7 @@
 // element is its durable position and its second element is its committed position. Releases without
 // committed positions keep only the later of the two, which is always the durable position.
 //
-// Passive. Used only by the core loop, on the network thread.
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <functional>

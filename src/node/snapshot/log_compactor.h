@@ -2,7 +2,7 @@
 // the state file (rule 7). However, a node that was briefly offline catches up best from the log, so the
 // newest entries are kept, and more of them while a member is catching up.
 //
-// Passive. Used only by the core loop, on the network thread.
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <chrono>

@@ -7,7 +7,7 @@
 // - Any other snapshot can still replace an unusable state, unless it is older than the log's compaction
 //   point. The log then keeps its entries, and only records the name of the new state file.
 //
-// Passive. Used only by the core loop, on the network thread.
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <cstdint>

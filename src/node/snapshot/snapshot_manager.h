@@ -4,7 +4,7 @@
 // It compacts old entries once their effects are synced to the state file, and sends a snapshot to any peer
 // that needs compacted entries. It does not compact while the SnapshotInstaller is switching to a new state.
 //
-// Passive. Used only by the core loop, on the network thread.
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <cstdint>

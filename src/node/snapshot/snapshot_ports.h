@@ -1,5 +1,5 @@
 // SnapshotPorts is the interface through which log compaction and snapshot transfer act on the rest of the
-// node. No method blocks. Called only by the core loop, on the network thread.
+// node. No method blocks. Called only on the core thread.
 #pragma once
 
 #include <cstdint>

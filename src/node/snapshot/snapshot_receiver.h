@@ -5,7 +5,7 @@
 // requests lost pieces again. The complete file is then verified, synced and given its final name, after
 // which the SnapshotInstaller installs it.
 //
-// Passive. Used only by the core loop, on the network thread.
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,7 @@
 // While clients are writing, the pieces are sent at a limited rate (see PieceRequestQueue), unless the log
 // has grown too much since the snapshot.
 //
-// Passive. Used only by the core loop, on the network thread.
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <cstdint>

@@ -4,7 +4,7 @@
 // a majority, the leader rejects most writes at once, because the disks would soon be unable to store them.
 // The leader's heartbeats carry the majority's level to the followers.
 //
-// Passive. Used only by the core loop, on the network thread.
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <map>

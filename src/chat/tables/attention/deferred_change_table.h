@@ -29,7 +29,8 @@ struct DeferredChange {
   AccountId cursor;
   AccountId old_quoted;
   AccountId new_quoted;
-  // The message's mentions before and after the change, each encoded by StoredMentions::encode(), or empty.
+  // The message's mentions before and after the change, each encoded by StoredMentions::encode(). Both
+  // strings are empty if `audience` is `followers`.
   std::string old_mentions;
   std::string new_mentions;
 };

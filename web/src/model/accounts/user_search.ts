@@ -28,7 +28,8 @@ function globQueriesFor(typed: string): GlobQuery[] {
     return [{ pattern: typed.trim().toLowerCase(), pageSize: kResultsPerPage, matches: () => true }];
   const [first = '', ...others] = spellingsOf(typed);
   if (first === '') return [{ pattern: '*', pageSize: kResultsPerPage, matches: () => true }];
-  // The only letters and digits in account names are a to z and 0 to 9, so no name can match.
+  // Apart from punctuation, which spellingsOf() removes, account names contain only a to z and 0 to 9. If any other
+  // character remains, no name can match.
   if (!/^[a-z0-9]+$/u.test(first)) return [];
   const inOrder = (letters: string): string => `${Array.from(letters.slice(0, kMaxLetters)).join('*')}*`;
   // Whether the first query returns this name, so that the second query can skip it. Two things must hold:

@@ -57,8 +57,8 @@ export function browserPlatform(): Platform {
     channel: openChannel,
     onSleep,
     onLeave(leaving, signal) {
-      // Listen to all three events. beforeunload leaves the most time for a request, but phones fire only the
-      // other two.
+      // Listen to all three events. beforeunload leaves the most time for a request, but phones do not fire it
+      // reliably.
       addEventListener('beforeunload', leaving, { signal });
       addEventListener('pagehide', leaving, { signal });
       document.addEventListener('visibilitychange', leaving, { signal });

@@ -32,8 +32,9 @@ import { UploadScheduler } from './upload_scheduler';
 
 const kFirstAttemptTimeout_ms = 2_500;
 const kMaxAttemptTimeout_ms = 10_000;
-// The time within which an attempt to send a message can take effect, counted from its start. This allows for the
-// attempt itself, for the delay of a response, and for the difference between two nodes' clocks.
+// If a node refuses a request id as too far in the future, but the id becomes valid within this time, an attempt that
+// is still in flight could succeed with that id. The value covers one attempt's timeout, the delay of the response that
+// reported the node's time, and the difference between two nodes' clocks.
 const kInFlightWindow_ms = 3 * kMaxAttemptTimeout_ms;
 const kFirstPause_ms = 100;
 const kMaxPause_ms = 2_000;
