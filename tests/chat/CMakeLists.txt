@@ -7,7 +7,7 @@ parley_test(chat_test
     access_control_and_login_limit_test.cc accounts_and_sessions_test.cc command_schema_test.cc
     direct_messages_model_test.cc direct_messages_test.cc durability_test.cc events_test.cc
     file_deletion_test.cc files_test.cc membership_test.cc retry_test.cc rooms_model_test.cc rooms_test.cc
-    session_model_test.cc sql_cost_test.cc sweep_test.cc unread_counter_test.cc
+    session_model_test.cc sql_cost_test.cc sweep_test.cc room_unread_counter_test.cc
     validation_and_encoding_test.cc
     activity_test.cc format_six_activity_test.cc item_budget_test.cc settling_in_test.cc threads_test.cc
     delivery/scan_test.cc

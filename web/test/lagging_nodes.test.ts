@@ -17,7 +17,7 @@ import {
 } from '../src/gen/parley/v1/api_pb';
 import type { ClusterReader } from '../src/model/common/cluster_reader';
 import { Conversations } from '../src/model/conversations/conversation_list';
-import { UnreadCounts } from '../src/model/conversations/unread_counts';
+import { DirectUnreadCounts } from '../src/model/conversations/direct_unread_counts';
 import { Drafts } from '../src/model/messages/drafts';
 import { ConversationTimeline, type TimelineContext } from '../src/model/messages/timeline';
 import { openStore } from '../src/model/storage/store';
@@ -433,7 +433,7 @@ test('a conversation drops the join notices of the old cluster after a restore',
 
 test('the unread counts ignore a response that lacks a known event, but accept one from within a gap', async () => {
   const { feed, reader, answer, event, resync } = makeFakes();
-  const unread = new UnreadCounts(reader, 1n, feed, await openStore(undefined));
+  const unread = new DirectUnreadCounts(reader, 1n, feed, await openStore(undefined));
   const read = async (position: bigint, unreadCount: number) => {
     answer.value = create(GetUnreadCountsResponseSchema, {
       counts: [{ conversationId: 7n, unreadCount }],

@@ -16,7 +16,7 @@ import type { ClusterReader, LoadResult } from '../src/model/common/cluster_read
 import { EventFeed, type FeedHandler } from '../src/model/connection/event_feed';
 import type { TabGroup } from '../src/model/connection/leader_tab_election';
 import { Conversations } from '../src/model/conversations/conversation_list';
-import { UnreadCounts } from '../src/model/conversations/unread_counts';
+import { DirectUnreadCounts } from '../src/model/conversations/direct_unread_counts';
 import { RoomList } from '../src/model/rooms/room_list';
 import { openStore, type Store } from '../src/model/storage/store';
 import type { FakeEvent } from './fake_team';
@@ -95,7 +95,7 @@ function openConversations(): TestedList & { readonly list: Conversations } {
 }
 
 function openUnreadCounts(): TestedList {
-  const list = new UnreadCounts(reader, account, feed, store);
+  const list = new DirectUnreadCounts(reader, account, feed, store);
   onTestFinished(() => list.close());
   onEvent = (event) => list.apply(event);
   return {
@@ -271,7 +271,7 @@ test.each(['during', 'after'])(
       { asOf: asOf(101n), counts: [{ conversationId, unreadCount: 1 }] },
     ].map((page) => create(api.GetUnreadCountsResponseSchema, page));
     const pagedReader = { read: () => Promise.resolve(pages.shift()) } as unknown as ClusterReader;
-    const list = new UnreadCounts(pagedReader, account, feed, store);
+    const list = new DirectUnreadCounts(pagedReader, account, feed, store);
     onEvent = (event) => list.apply(event);
     const receiveMessage = (id: bigint) => receive(id, { case: 'message', value: messageOf(id) });
 

@@ -45,13 +45,13 @@ RoomView Reader::State::room_view(RoomId id, AccountId viewer, const RoomOptions
     // The messages of a running import do not count as unread. The import advances the read position when it
     // ends.
     if (last > membership.read_up_to && !store.imports.is_locked(id)) {
-      UnreadCounter& counter = lane == kThreadLane ? unread_in_threads : unread_in_rooms;
+      RoomUnreadCounter& counter = lane == kThreadLane ? unread_in_threads : unread_in_rooms;
       counter.set_erasure_version(store.erasures.version());
       (lane == kThreadLane ? in_threads : in_room) = counter.unread(store.messages, membership, last);
       view.mention_count += store.mentions.count_unread(membership, lane);
     }
   }
-  view.unread_count = UnreadCounter::count(viewer, in_room, in_threads);
+  view.unread_count = RoomUnreadCounter::count(viewer, in_room, in_threads);
   view.mention_count = std::min<std::uint32_t>(view.mention_count, base::kMaxUnreadCounted);
   if (newest > membership.visible_after) {
     view.last_message = quote_of(store, newest);

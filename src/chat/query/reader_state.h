@@ -16,7 +16,7 @@
 #include "chat/query/encoded_message_cache.h"
 #include "chat/query/page_token.h"
 #include "chat/query/reader.h"
-#include "chat/query/unread_counter.h"
+#include "chat/query/room_unread_counter.h"
 #include "chat/sqlite/sqlite.h"
 #include "chat/tables/store.h"
 #include "chat/tables/visibility_and_views.h"
@@ -52,7 +52,7 @@ struct Reader::State {
   // query in its page tokens. `fetch(last, limit)` must return at most `limit` items that follow the id
   // `last`, which is none for the first page.
   template <class Item, class Key>
-  base::Result<Page<Item>> paged(std::string query_name, const PageRequest& request, Key Item::* key,
+  base::Result<Page<Item>> paged(std::string query_name, const PageRequest& request, Key Item::*key,
                                  auto fetch) {
     return query([&]() -> base::Result<Page<Item>> {
       const auto size = check_page_size(request.page_size);
@@ -96,8 +96,8 @@ struct Reader::State {
   EncodedMessageCache encoded_messages;
   // The position of the state for which the caches are valid. It is nullopt while they are invalid.
   std::optional<Position> cached_at;
-  UnreadCounter unread_in_rooms{kRoomLane};
-  UnreadCounter unread_in_threads{kThreadLane};
+  RoomUnreadCounter unread_in_rooms{kRoomLane};
+  RoomUnreadCounter unread_in_threads{kThreadLane};
   bool in_snapshot = false;
 };
 

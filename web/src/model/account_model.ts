@@ -26,7 +26,7 @@ import type { OpenOptions } from './contract/messages';
 import type { Team } from './contract/team';
 import { ConversationRows } from './conversation_rows';
 import { Conversations } from './conversations/conversation_list';
-import { UnreadCounts } from './conversations/unread_counts';
+import { DirectUnreadCounts } from './conversations/direct_unread_counts';
 import { ClusterFiles } from './files/cluster_files';
 import { Drafts } from './messages/drafts';
 import { createMessages } from './messages/edit_react_pin_search';
@@ -69,7 +69,7 @@ export class AccountModel implements FeedHandler {
   readonly feed: EventFeed;
   readonly outbox: Outbox;
   readonly conversations: Conversations;
-  readonly unread: UnreadCounts;
+  readonly unread: DirectUnreadCounts;
   readonly drafts: Drafts;
   readonly team: Team;
   readonly list: ConversationRows;
@@ -108,7 +108,7 @@ export class AccountModel implements FeedHandler {
       this.feed.onNoResponse();
     };
     this.#reader = new ClusterReader(caller, () => this.feed.isReadOnly);
-    this.unread = new UnreadCounts(this.#reader, account, this.feed, store);
+    this.unread = new DirectUnreadCounts(this.#reader, account, this.feed, store);
     this.outbox = this.#createOutbox();
     this.conversations = this.#createConversations();
     this.readState = this.#createReadState();

@@ -1,10 +1,11 @@
-// UnreadCounter counts the unread messages of a room's member. Private to src/chat.
+// RoomUnreadCounter counts the unread messages of a room's member. Private to src/chat.
 //
 // The count leaves out the member's own messages, and no index contains the sender, so counting from the
 // table reads up to 1,000 rows for each room. This class caches the ids and senders of a room's newest
 // messages instead. A room's messages are rarely erased and never change their sender, so the cache stays
-// valid from one read snapshot to the next, and all members share it. Each Reader has two UnreadCounters: one
-// for the messages that appear in a room itself (kRoomLane), and one for thread-only replies (kThreadLane).
+// valid from one read snapshot to the next, and all members share it. Each Reader has two RoomUnreadCounters:
+// one for the messages that appear in a room itself (kRoomLane), and one for thread-only replies
+// (kThreadLane).
 #pragma once
 
 #include <cstdint>
@@ -19,9 +20,9 @@
 
 namespace parley::chat {
 
-class UnreadCounter {
+class RoomUnreadCounter {
  public:
-  explicit UnreadCounter(Lane lane = kRoomLane) : lane_(lane) {}
+  explicit RoomUnreadCounter(Lane lane = kRoomLane) : lane_(lane) {}
 
   // Discards the cache if messages have been erased since the last call. Pass ErasureTable::version().
   void set_erasure_version(Position version) {

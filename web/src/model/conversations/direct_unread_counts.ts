@@ -34,7 +34,7 @@ const needsReload = (event: WatchResponse['event']): boolean =>
     ? event.value.kind === PersonalChangeKind.MARKED_UNREAD
     : event.case === 'read' || event.case === 'deleted' || event.case === 'accountGone';
 
-export class UnreadCounts {
+export class DirectUnreadCounts {
   readonly counts = signal<ReadonlyMap<bigint, number>>(new Map()); // Keyed by conversation id.
   readonly isLoaded = signal(false);
   readonly #guard: StaleResponseGuard;

@@ -1,12 +1,12 @@
-#include "chat/query/unread_counter.h"
+#include "chat/query/room_unread_counter.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace parley::chat {
 
-std::span<const MessageSender> UnreadCounter::unread(MessageTable& messages, const RoomMembership& membership,
-                                                     MessageId last) {
+std::span<const MessageSender> RoomUnreadCounter::unread(MessageTable& messages,
+                                                         const RoomMembership& membership, MessageId last) {
   Window& window = window_of(membership.room, last);
   std::vector<MessageSender>& cached = window.newest_first;
   const auto extend = [](std::vector<MessageSender>& newer, const std::vector<MessageSender>& older) {
@@ -30,8 +30,8 @@ std::span<const MessageSender> UnreadCounter::unread(MessageTable& messages, con
           })};
 }
 
-std::uint32_t UnreadCounter::count(AccountId account, std::span<const MessageSender> in_room,
-                                   std::span<const MessageSender> in_threads) {
+std::uint32_t RoomUnreadCounter::count(AccountId account, std::span<const MessageSender> in_room,
+                                       std::span<const MessageSender> in_threads) {
   std::uint32_t from_others = 0;
   for (std::size_t left = std::min<std::size_t>(in_room.size() + in_threads.size(), base::kMaxUnreadCounted);
        left > 0; --left) {
@@ -44,7 +44,7 @@ std::uint32_t UnreadCounter::count(AccountId account, std::span<const MessageSen
   return from_others;
 }
 
-UnreadCounter::Window& UnreadCounter::window_of(RoomId room, MessageId last) {
+RoomUnreadCounter::Window& RoomUnreadCounter::window_of(RoomId room, MessageId last) {
   // A window caches a room's newest messages. After a failed commit, the state can be older than the window,
   // which may then list messages that were rolled back. Such a window is replaced by an empty one.
   if (const auto* const cached = windows_.find(room); cached != nullptr && (*cached)->last <= last) {

@@ -9,14 +9,14 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "chat/query/unread_counter.h"
+#include "chat/query/room_unread_counter.h"
 #include "tests/chat/chat_harness.h"
 #include "tests/chat/statement_tracer.h"
 
 namespace parley::chat {
 namespace {
 
-TEST(UnreadCounter, CountsRecentMessagesOfOthersRegardlessOfEarlierQueries) {
+TEST(RoomUnreadCounter, CountsRecentMessagesOfOthersRegardlessOfEarlierQueries) {
   testing::ChatHarness harness;
   const std::vector<testing::User> users = {harness.create_account("ann"), harness.create_account("bob"),
                                             harness.create_account("eve")};
@@ -45,7 +45,7 @@ TEST(UnreadCounter, CountsRecentMessagesOfOthersRegardlessOfEarlierQueries) {
   }
 }
 
-TEST(UnreadCounter, CountsAmongTheNewestMessagesOfBothLanesTogether) {
+TEST(RoomUnreadCounter, CountsAmongTheNewestMessagesOfBothLanesTogether) {
   const AccountId reader(1);
   const AccountId other(2);
   // Put 1,600 messages into two lanes, newest first: even ids into one lane and odd ids into the other. The
@@ -54,11 +54,11 @@ TEST(UnreadCounter, CountsAmongTheNewestMessagesOfBothLanesTogether) {
   for (std::uint64_t id = 1'600; id > 0; --id) {
     lanes.at(id % 2).push_back({MessageId(id), id > 1'590 ? reader : other});
   }
-  EXPECT_EQ(UnreadCounter::count(reader, lanes[0], lanes[1]), 990);
-  EXPECT_EQ(UnreadCounter::count(reader, lanes[0], {}), 795);
+  EXPECT_EQ(RoomUnreadCounter::count(reader, lanes[0], lanes[1]), 990);
+  EXPECT_EQ(RoomUnreadCounter::count(reader, lanes[0], {}), 795);
 }
 
-TEST(UnreadCounter, ListingRoomsReadsEachUnreadMessageOnlyOnce) {
+TEST(RoomUnreadCounter, ListingRoomsReadsEachUnreadMessageOnlyOnce) {
   const auto steps_of_listing = [](int unread) {
     testing::StatementTracer tracer;
     testing::ChatHarness harness;
