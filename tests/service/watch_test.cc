@@ -56,6 +56,84 @@ TEST(Watch, ResumesAfterAPosition) {
   EXPECT_EQ(event->message().request_id(), second.request_id());
 }
 
+// In these tests, Bob deletes a direct message from his own view, and a later event quotes that message.
+class WatchAfterDeletion : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    for (const auto& recorder : {for_alice_, for_bob_}) {
+      ASSERT_TRUE(recorder->next<v1::WatchResponse>()) << "the first heartbeat";
+    }
+  }
+
+  std::shared_ptr<StreamRecorder> watch(const User& user) {
+    v1::WatchRequest request;
+    request.set_after_position(first_);
+    request.set_all_events(true);
+    auto recorder = std::make_shared<StreamRecorder>();
+    streams_.push_back(open(api_, request, user, recorder));
+    return recorder;
+  }
+
+  // Skips the earlier events, and returns the details of the message in the event at `position`.
+  static v1::MessageDetails details_at(StreamRecorder& recorder, std::uint64_t position) {
+    while (const auto event = recorder.next<v1::WatchResponse>()) {
+      if (event->position() >= position) {
+        return (event->has_message() ? event->message() : event->message_changed().message()).details();
+      }
+    }
+    return {};
+  }
+
+  std::uint64_t reply_in_thread(const User& sender, const User& recipient) {
+    v1::SendMessageRequest request;
+    request.set_recipient(recipient.name);
+    request.set_body("reply");
+    request.set_thread_id(first_);
+    return api_.call<v1::SendMessageResponse>(request, sender.authorization()).value().message().id();
+  }
+
+  void delete_for_bob(std::uint64_t message) {
+    v1::DeleteMessagesRequest request;
+    request.add_message_ids(message);
+    ASSERT_TRUE(api_.call<v1::DeleteMessagesResponse>(request, bob_.authorization()));
+  }
+
+  Api api_;
+  const User alice_ = api_.create_account("alice");
+  const User bob_ = api_.create_account("bob");
+  const std::uint64_t first_ = api_.send(alice_, "bob", "first").id();
+  std::vector<std::unique_ptr<service::StreamHandle>> streams_;
+  const std::shared_ptr<StreamRecorder> for_alice_ = watch(alice_);
+  const std::shared_ptr<StreamRecorder> for_bob_ = watch(bob_);
+};
+
+TEST_F(WatchAfterDeletion, LiveAndReplayedRepliesQuoteOnlyTheIdOfTheDeletedMessage) {
+  delete_for_bob(first_);
+  const std::uint64_t reply = reply_in_thread(alice_, bob_);
+  EXPECT_EQ(details_at(*for_alice_, reply).reply_to().text(), "first");
+  for (const auto& recorder : {for_bob_, watch(bob_)}) {
+    const v1::Quote quote = details_at(*recorder, reply).reply_to();
+    EXPECT_EQ(quote.message_id(), first_);
+    EXPECT_EQ(quote.text(), "");
+  }
+}
+
+TEST_F(WatchAfterDeletion, LiveAndReplayedThreadSummariesLeaveOutTheDeletedLastReply) {
+  const std::uint64_t reply = reply_in_thread(bob_, alice_);
+  delete_for_bob(reply);
+  v1::EditMessageRequest edit;
+  edit.set_message_id(first_);
+  edit.set_body("edited");
+  const auto edited = api_.call<v1::EditMessageResponse>(edit, alice_.authorization());
+  ASSERT_TRUE(edited);
+  EXPECT_EQ(details_at(*for_alice_, edited->position()).thread().last_reply().text(), "reply");
+  for (const auto& recorder : {for_bob_, watch(bob_)}) {
+    const v1::Thread thread = details_at(*recorder, edited->position()).thread();
+    EXPECT_EQ(thread.last_reply_id(), reply);
+    EXPECT_FALSE(thread.has_last_reply());
+  }
+}
+
 TEST(Watch, AnotherClustersPositionCausesAResync) {
   Api api;
   const User alice = api.create_account("alice");

@@ -143,7 +143,7 @@ SharedDetails CommandExecutor::insert_details(const SendMessage& command, const 
     update_addressees(store_, limits_, addressees.cleared(), addressees, position_);
   }
   if (is_reply || thread) {
-    details.reply_to = quote_of(store_, is_reply ? *quoted : *thread);
+    details.reply_to = shared_quote_of(store_, is_reply ? *quoted : *thread);
   }
   if (!command.files.empty()) {
     details.files = store_.files.used_by(holder(location.id));

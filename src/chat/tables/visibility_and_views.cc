@@ -30,7 +30,10 @@ std::shared_ptr<const Room> existing_room(Store& store, RoomId id) {
 // viewer who is not a member of the message's room may read it if the room allows previews.
 Quote quote_for_viewer(Store& store, MessageId id, AccountId viewer) {
   const auto row = id.is_none() ? std::nullopt : store.messages.find(id);
-  const bool is_shown = row && (viewer.is_none() || can_see_quote_of(store, viewer, row->location));
+  if (row && viewer.is_none()) {
+    return shared_quote_of(store, *row);
+  }
+  const bool is_shown = row && can_see_quote_of(store, viewer, row->location);
   return is_shown ? quote_of(store, *row) : Quote{.id = id};
 }
 
@@ -307,6 +310,19 @@ Quote quote_of(Store& store, const MessageRow& row) {
     return {.id = location.id};
   }
   return {location.id, row.sender, store.name_of(row.sender), quote_text(row.body), row.sent_at_unix_ms};
+}
+
+Quote shared_quote_of(Store& store, const MessageRow& row) {
+  Quote quote = quote_of(store, row);
+  if (!is_room_lane(row.location.lane)) {
+    const AccountPair pair = accounts_of(store, row.location);
+    for (const AccountId account : {pair.low, pair.high}) {
+      if (!can_see(store, account, row.location)) {
+        quote.hidden_from.push_back(account);
+      }
+    }
+  }
+  return quote;
 }
 
 Profile profile_of(Store& store, AccountId account) {

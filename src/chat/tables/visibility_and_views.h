@@ -53,6 +53,8 @@ void set_mentions(MessageDetails& details, const StoredMentions& mentions);
 // only its id.
 [[nodiscard]] Quote quote_of(Store& store, MessageId id);
 [[nodiscard]] Quote quote_of(Store& store, const MessageRow& row);
+// Like quote_of(), but also sets `hidden_from`, so that all recipients of an event can share the quote.
+[[nodiscard]] Quote shared_quote_of(Store& store, const MessageRow& row);
 [[nodiscard]] Profile profile_of(Store& store, AccountId account);
 
 // Addresses `event` to the members of the message's room or, for a direct message, to the accounts that can

@@ -89,11 +89,23 @@ void fill_details(const chat::MessageDetails& details, chat::AccountId viewer, v
   }
 }
 
-// Returns true if the message quotes one that lies before the part of the room's history that `viewer` may
-// read. All members share the event, so the quote has to be hidden per viewer.
+// Returns true if `viewer` cannot see the message that `quote` shows. In a room, such a message lies before
+// the part of the history that `viewer` may read. In a direct conversation, `viewer` has deleted it. All
+// recipients share the event, so the quote has to be hidden per viewer.
+bool is_hidden(const chat::Event& event, const chat::Quote& quote, chat::AccountId viewer) {
+  if (event.room_members) {
+    return !quote.id.is_none() && quote.id <= find_room_member(event.room_members, viewer)->visible_after;
+  }
+  return std::ranges::find(quote.hidden_from, viewer) != quote.hidden_from.end();
+}
+
 bool hides_quote(const chat::Event& event, const chat::Message& message, chat::AccountId viewer) {
-  return event.room_members && message.details && !message.details->reply_to.id.is_none() &&
-         message.details->reply_to.id <= find_room_member(event.room_members, viewer)->visible_after;
+  return message.details && is_hidden(event, message.details->reply_to, viewer);
+}
+
+bool hides_last_reply(const chat::Event& event, const chat::Message& message, chat::AccountId viewer) {
+  return message.details && message.details->thread &&
+         is_hidden(event, message.details->thread->last_reply, viewer);
 }
 
 bool is_personal_message(const chat::Event& event, const chat::Message& message, chat::AccountId viewer) {
@@ -101,6 +113,7 @@ bool is_personal_message(const chat::Event& event, const chat::Message& message,
     return std::ranges::find(reaction.accounts, viewer) != reaction.accounts.end();
   };
   return viewer == message.sender || hides_quote(event, message, viewer) ||
+         hides_last_reply(event, message, viewer) ||
          (message.details && std::ranges::any_of(message.details->reactions, has_reacted));
 }
 
@@ -110,6 +123,9 @@ void fill_event_message(const chat::Event& event, const chat::Message& message, 
   if (hides_quote(event, message, viewer)) {
     out.mutable_details()->clear_reply_to();
     fill_quote({.id = message.details->reply_to.id}, *out.mutable_details()->mutable_reply_to());
+  }
+  if (hides_last_reply(event, message, viewer)) {
+    out.mutable_details()->mutable_thread()->clear_last_reply();
   }
 }
 
