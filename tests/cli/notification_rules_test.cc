@@ -56,6 +56,17 @@ TEST(NotificationRules, LevelMutingAndFollowingSelectTheMessages) {
   EXPECT_EQ(notifying_kinds({.level = v1::NOTIFICATION_LEVEL_NOTHING, .follows_thread = true}), "");
 }
 
+TEST(NotificationRules, EveryThreadOfADirectConversationNotifiesUnlessTheLevelIsNothing) {
+  v1::Message message;
+  message.set_sender_id(8);
+  EXPECT_FALSE(should_notify(message, kReader, {.level = v1::NOTIFICATION_LEVEL_MENTIONS}));
+  message.mutable_details()->set_thread_id(kReadersMessage);
+  message.mutable_details()->set_thread_only(true);
+  EXPECT_TRUE(should_notify(message, kReader, {}));
+  EXPECT_TRUE(should_notify(message, kReader, {.level = v1::NOTIFICATION_LEVEL_MENTIONS}));
+  EXPECT_FALSE(should_notify(message, kReader, {.level = v1::NOTIFICATION_LEVEL_NOTHING}));
+}
+
 TEST(NotificationRules, QuietHoursUseTheirTimeZoneAndMayIncludeMidnight) {
   constexpr std::time_t kMidnightInTokyo = 1'800'025'200;  // 2027-01-15 15:00 UTC
   constexpr std::time_t kHour = 3'600;

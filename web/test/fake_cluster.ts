@@ -43,6 +43,8 @@ import {
 import { FakeFiles } from './fake_files';
 import { FakeTeam } from './fake_team';
 
+type DetailsInit = MessageInitShape<typeof MessageSchema>['details'];
+
 interface Person {
   readonly name: string;
   readonly id: bigint;
@@ -152,12 +154,14 @@ export class FakeCluster {
   }
 
   // Sends a message as another client would.
-  sendFrom(sender: string, recipient: string, body: string): Message {
+  sendFrom(sender: string, recipient: string, body: string, details?: DetailsInit): Message {
     return this.append(
       this.personOf(sender),
       this.personOf(recipient),
       body,
       `elsewhere-${(this.position + 1n).toString()}`,
+      [],
+      details,
     );
   }
 
@@ -231,6 +235,7 @@ export class FakeCluster {
     body: string,
     requestId: string,
     fileIds: readonly bigint[] = [],
+    details?: DetailsInit,
   ): Message {
     const files = fileIds.map((id) => this.files.whole(id));
     const message = create(MessageSchema, {
@@ -244,6 +249,7 @@ export class FakeCluster {
       senderId: sender.id,
       recipientId: recipient.id,
       requestId,
+      ...(details && { details }),
       ...(files.length > 0 && { details: { files }, body: body || files.map(({ name }) => name).join(', ') }),
     });
     this.messages.push(message);

@@ -1,5 +1,5 @@
-// Tests of notifications for messages in rooms. To check without sleeping that a message causes no
-// notification, a test sends a direct message after it, and waits for that message's notification.
+// Tests of notifications for messages in rooms, and of notification levels. To check without sleeping that a message
+// causes no notification, a test sends a direct message from Carol after it, and waits for that message's notification.
 import { expect, test } from 'vitest';
 
 import { until } from './fake_browser';
@@ -8,7 +8,7 @@ import { TeamFixture } from './team_fixture';
 async function start() {
   const chat = new TeamFixture();
   await chat.signIn();
-  // Returns the notifications for the rooms since the last call.
+  // Returns the notifications since the last call, except those for Carol's direct messages.
   const shown = async (): Promise<string[]> => {
     chat.cluster.sendFrom('carol', 'alice', 'last');
     await until(() => chat.browser.notifications.some(({ peer }) => peer === 'carol'));
@@ -59,6 +59,18 @@ test('levels decide what notifies, and muting silences @all but not a name', asy
   await chat.team.preferences.setLevel(chat.roomId, 'nothing');
   chat.post('@alice');
   expect(await shown()).toEqual([]);
+});
+
+test('at the level "mentions", a direct conversation notifies only of quotes and threads', async () => {
+  const { chat, shown } = await start();
+  const { id, senderId, conversationId } = chat.cluster.sendFrom('alice', 'bob', 'mine');
+  await chat.team.preferences.setLevel(conversationId, 'mentions');
+  const chatter = chat.cluster.sendFrom('bob', 'alice', 'chatter');
+  expect(await shown()).toEqual([]);
+  chat.cluster.sendFrom('bob', 'alice', 'answer', { replyTo: { messageId: id, senderId } });
+  expect(await shown()).toEqual(['bob: answer']);
+  chat.cluster.sendFrom('bob', 'alice', 'more', { threadId: chatter.id, threadOnly: true });
+  expect(await shown()).toEqual([expect.stringContaining(': more')]);
 });
 
 test('a notification follows an edit of its message, and closes when the message is deleted', async () => {

@@ -25,8 +25,9 @@ bool should_notify(const v1::Message& message, std::uint64_t account_id,
   // author who has unfollowed the thread.
   const bool is_reply_to_account =
       details.reply_to().sender_id() == account_id && details.reply_to().message_id() != details.thread_id();
-  if (is_reply_to_account || settings.follows_thread ||
-      std::ranges::count(details.mentioned_ids(), account_id) != 0) {
+  // Both accounts of a direct conversation count as followers of all its threads.
+  const bool follows_thread = message.room_id() == 0 ? details.thread_id() != 0 : settings.follows_thread;
+  if (is_reply_to_account || follows_thread || std::ranges::count(details.mentioned_ids(), account_id) != 0) {
     return true;
   }
   const bool is_direct_or_group = message.room_id() == 0 || settings.is_group;

@@ -160,7 +160,10 @@ export class Notifier {
     const { account, activity, preferences, unread } = this.#context;
     const id = message.conversationId;
     if (message.roomId === 0n) {
-      if (preferences.levelOf(id) === 'nothing' || !unread.peek().get(id)) return undefined;
+      const level = preferences.levelOf(id);
+      const isForMe = threadIdOf(message) !== 0n || message.details?.replyTo?.senderId === account;
+      const isWanted = level === 'all' || (level === 'mentions' && isForMe);
+      if (!isWanted || !unread.peek().get(id)) return undefined;
       // For a thread-only reply, give the same reason as for an activity item, so that a click on the
       // notification opens the reply's thread.
       return message.details?.threadOnly ? 'activity' : 'conversation';
