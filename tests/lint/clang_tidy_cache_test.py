@@ -71,6 +71,15 @@ class ClangTidyCacheTest(unittest.TestCase):
         self.edit("compile_commands.json", "-std=", "-DEXTRA -std=")
         self.assert_finding("modernize-use-nullptr")
 
+    def test_a_file_that_is_corrected_during_the_check_still_fails_without_the_correction(self):
+        self.edit("main.cc", "#ifdef", "#ifndef")
+        correction = 'case "$*" in *main.cc*) sed -i s/ifndef/ifdef/ main.cc;; esac\n'
+        self.edit("../clang-tidy-19", "exec ", correction + "exec ")
+        self.assertEqual(self.lint(self.clone).returncode, 0)
+        self.edit("../clang-tidy-19", correction, "")
+        self.edit("main.cc", "#ifdef", "#ifndef")
+        self.assert_finding("modernize-use-nullptr")
+
     def test_changed_settings_cause_a_new_check(self):
         self.edit(".clang-tidy", "modernize-use-nullptr", "modernize-use-using")
         self.assert_finding("modernize-use-using")
