@@ -77,7 +77,7 @@ class WatchAfterDeletion : public ::testing::Test {
   // Skips the earlier events, and returns the details of the message in the event at `position`.
   static v1::MessageDetails details_at(StreamRecorder& recorder, std::uint64_t position) {
     while (const auto event = recorder.next<v1::WatchResponse>()) {
-      if (event->position() >= position) {
+      if (!event->has_heartbeat() && event->position() >= position) {
         return (event->has_message() ? event->message() : event->message_changed().message()).details();
       }
     }
