@@ -51,7 +51,7 @@ Limits within_record_size(Limits limits) {
 //
 // Hooks have priority, even those that are up to date. The outage of a large push service can lower
 // `record.shared` by a day, and an unlisted hook would then get a day of calls again after a failover.
-// Subscriptions come next, the farthest behind first. A receiver at the final `record.shared` needs no entry.
+// Subscriptions come next, the farthest behind first. An entry that equals `record.shared` is left out.
 void list_positions(std::vector<Positions::Lagging> hooks, std::vector<Positions::Lagging> subscriptions,
                     std::size_t limit, Positions& record) {
   const auto farthest_first = [](const Positions::Lagging& entry) {

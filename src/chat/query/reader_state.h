@@ -52,7 +52,7 @@ struct Reader::State {
   // query in its page tokens. `fetch(last, limit)` must return at most `limit` items that follow the id
   // `last`, which is none for the first page.
   template <class Item, class Key>
-  base::Result<Page<Item>> paged(std::string query_name, const PageRequest& request, Key Item::*key,
+  base::Result<Page<Item>> paged(std::string query_name, const PageRequest& request, Key Item::* key,
                                  auto fetch) {
     return query([&]() -> base::Result<Page<Item>> {
       const auto size = check_page_size(request.page_size);

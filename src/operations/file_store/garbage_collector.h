@@ -1,7 +1,7 @@
 // GarbageCollector deletes the objects in the file store that no file uses (docs/protocol.md, rule 24). A
-// pass visits every bucket of chunk hashes once, in several steps. In the phase `emptying`, all objects count
-// as unused. Nothing is deleted while a member may be making a backup, or before ForkGuard has found that no
-// copy of the cluster shares the store's folder.
+// pass visits every bucket of chunk hashes once, in several steps. In the phase `emptying`, every object up
+// to the state's current position counts as unused. Nothing is deleted while a member may be making a backup,
+// or before ForkGuard has found that no copy of the cluster shares the store's folder.
 //
 // Used on the thread of the FileMover, which decides when a pass begins. delete_unused_objects() blocks.
 #pragma once
@@ -27,7 +27,8 @@ class GarbageCollector {
   // must wait, or if the file storage record has changed since `view` was read.
   [[nodiscard]] base::Result<bool> delete_unused_objects(const node::FileStorageView& view);
 
-  // Returns a member that has held up the deletion by not responding since the previous call, or none.
+  // Returns and forgets the member whose missing response postponed the deletion, or none. Call this after
+  // every step, because the deletion stays postponed while a member is recorded.
   [[nodiscard]] base::NodeId take_silent_member() { return std::exchange(silent_member_, {}); }
 
  private:

@@ -90,8 +90,8 @@ void fill_details(const chat::MessageDetails& details, chat::AccountId viewer, v
 }
 
 // Returns true if `viewer` cannot see the message that `quote` shows. In a room, such a message lies before
-// the part of the history that `viewer` may read. In a direct conversation, `viewer` has deleted it. All
-// recipients share the event, so the quote has to be hidden per viewer.
+// the part of the history that `viewer` may read. In a direct conversation, the quote lists the accounts that
+// cannot see it. All recipients share the event, so the quote has to be hidden per viewer.
 bool is_hidden(const chat::Event& event, const chat::Quote& quote, chat::AccountId viewer) {
   if (event.room_members) {
     return !quote.id.is_none() && quote.id <= find_room_member(event.room_members, viewer)->visible_after;

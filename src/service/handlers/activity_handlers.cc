@@ -99,20 +99,20 @@ void list_saved_messages(const CallPtr<v1::ListSavedMessagesRequest, v1::ListSav
   if (fail_if_error(*call, check_page_size(call->request().page_size()))) {
     return;
   }
-  read_as_session(
-      call, call->request().stale(),
-      [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-        const auto& request = call->request();
-        const auto page = reader.saved_messages(caller.account, {request.page_size(), request.page_token()});
-        if (fail_if_error(*call, page)) {
-          return;
-        }
-        for (const chat::Message& message : page->items) {
-          convert(message, caller.account, *call->response().add_messages());
-        }
-        call->response().set_next_page_token(page->next_page_token);
-        call->succeed(as_of);
-      });
+  read_as_session(call, call->request().stale(),
+                  [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
+                    const auto& request = call->request();
+                    const auto page =
+                        reader.saved_messages(caller.account, {request.page_size(), request.page_token()});
+                    if (fail_if_error(*call, page)) {
+                      return;
+                    }
+                    for (const chat::Message& message : page->items) {
+                      convert(message, caller.account, *call->response().add_messages());
+                    }
+                    call->response().set_next_page_token(page->next_page_token);
+                    call->succeed(as_of);
+                  });
 }
 
 }  // namespace parley::service

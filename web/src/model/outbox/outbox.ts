@@ -32,9 +32,9 @@ import { UploadScheduler } from './upload_scheduler';
 
 const kFirstAttemptTimeout_ms = 2_500;
 const kMaxAttemptTimeout_ms = 10_000;
-// If a node refuses a request id as too far in the future, but the id becomes valid within this time, an attempt that
-// is still in flight could succeed with that id. The value covers one attempt's timeout, the delay of the response that
-// reported the node's time, and the difference between two nodes' clocks.
+// How long an attempt in flight can still take effect. If a node refuses a request id as too far in the future, but the
+// id becomes valid within this time, such an attempt could succeed with that id. The value covers one attempt's
+// timeout, the delay of the response that reported the node's time, and the difference between two nodes' clocks.
 const kInFlightWindow_ms = 3 * kMaxAttemptTimeout_ms;
 const kFirstPause_ms = 100;
 const kMaxPause_ms = 2_000;
