@@ -145,7 +145,7 @@ ExitCode set_following(RpcHelper& rpc, const ActivityArgs& args, bool follows) {
   if (thread->message().room_id() == 0) {
     return rpc.context().fail(base::refused(
         base::Code::not_found, "MESSAGE_NOT_FOUND",
-        "only threads in rooms have followers, because a direct conversation shows every reply"));
+        "only threads in rooms have followers; in a direct conversation, every thread can notify you"));
   }
   v1::FollowThreadRequest request;
   request.set_thread_id(thread->message().id());

@@ -135,7 +135,7 @@ class InteractiveChat final : public client::WatchHandler {
   void on_stream_error(const std::string& server, const base::Error& error) override {
     mailbox_.post([this, server, error] {
       if (!is_disconnected_) {
-        show(fmt::format("-- {}: {}; trying another node", server, describe(error)));
+        show(fmt::format("-- trying another node, because {} failed: {}", server, describe(error)));
       }
       is_disconnected_ = true;
     });

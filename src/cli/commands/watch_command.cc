@@ -78,7 +78,7 @@ class WatchPrinter final : public client::WatchHandler {
   void on_stream_error(const std::string& server, const base::Error& error) override {
     mailbox_.post([this, server, error] {
       if (!is_disconnected_) {
-        print_status(fmt::format("{}: {}; trying another node", server, describe(error)),
+        print_status(fmt::format("trying another node, because {} failed: {}", server, describe(error)),
                      retry_json(server, error));
       }
       is_disconnected_ = true;
