@@ -5,66 +5,88 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <map>
+#include <string>
+#include <vector>
+
 #include "cli/chat/missed_mentions.h"
+#include "tests/support/notification_examples.h"
 
 namespace parley::cli {
 namespace {
 
 constexpr std::uint64_t kReader = 7;
-constexpr std::uint64_t kReadersMessage = 40;
+constexpr std::uint64_t kSender = 8;
 
-// Builds one message of each kind, and returns the names of the kinds that notify the account kReader.
-std::string notifying_kinds(const NotificationSettings& settings) {
-  v1::Message plain;
-  plain.set_sender_id(8);
-  plain.set_room_id(20);
-  v1::Message own = plain;
-  own.set_sender_id(kReader);
-  own.mutable_details()->set_mentions_all(true);
-  v1::Message mention = plain;
-  mention.mutable_details()->add_mentioned_ids(kReader);
-  v1::Message all = plain;
-  all.mutable_details()->set_mentions_all(true);
-  v1::Message reply = plain;
-  reply.mutable_details()->mutable_reply_to()->set_sender_id(kReader);
-  reply.mutable_details()->mutable_reply_to()->set_message_id(kReadersMessage);
-  v1::Message thread = reply;
-  thread.mutable_details()->set_thread_id(kReadersMessage);
-  thread.mutable_details()->set_thread_only(true);
-  std::string kinds;
-  for (const auto& [kind, message] : {std::pair("plain ", plain),
-                                      {"own ", own},
-                                      {"mention ", mention},
-                                      {"all ", all},
-                                      {"reply ", reply},
-                                      {"thread ", thread}}) {
-    NotificationSettings for_message = settings;
-    for_message.follows_thread = settings.follows_thread && message.details().thread_id() != 0;
-    kinds += should_notify(message, kReader, for_message) ? kind : "";
-  }
-  return kinds;
-}
-
-TEST(NotificationRules, LevelMutingAndFollowingSelectTheMessages) {
-  EXPECT_EQ(notifying_kinds({}), "mention all reply ");
-  EXPECT_EQ(notifying_kinds({.follows_thread = true}), "mention all reply thread ");
-  EXPECT_EQ(notifying_kinds({.is_group = true}), "plain mention all reply ");
-  EXPECT_EQ(notifying_kinds({.level = v1::NOTIFICATION_LEVEL_ALL}), "plain mention all reply ");
-  EXPECT_EQ(notifying_kinds({.level = v1::NOTIFICATION_LEVEL_MENTIONS, .is_group = true}),
-            "mention all reply ");
-  EXPECT_EQ(notifying_kinds({.level = v1::NOTIFICATION_LEVEL_ALL, .is_muted = true}), "mention reply ");
-  EXPECT_EQ(notifying_kinds({.level = v1::NOTIFICATION_LEVEL_NOTHING, .follows_thread = true}), "");
-}
-
-TEST(NotificationRules, EveryThreadOfADirectConversationNotifiesUnlessTheLevelIsNothing) {
+v1::Message plain_message(bool is_direct = false) {
   v1::Message message;
-  message.set_sender_id(8);
-  EXPECT_FALSE(should_notify(message, kReader, {.level = v1::NOTIFICATION_LEVEL_MENTIONS}));
-  message.mutable_details()->set_thread_id(kReadersMessage);
-  message.mutable_details()->set_thread_only(true);
-  EXPECT_TRUE(should_notify(message, kReader, {}));
-  EXPECT_TRUE(should_notify(message, kReader, {.level = v1::NOTIFICATION_LEVEL_MENTIONS}));
-  EXPECT_FALSE(should_notify(message, kReader, {.level = v1::NOTIFICATION_LEVEL_NOTHING}));
+  message.set_sender_id(kSender);
+  message.set_room_id(is_direct ? 0 : 20);
+  return message;
+}
+
+// Returns `message` with a quote of an earlier message by `author`.
+v1::Message quoting(v1::Message message, std::uint64_t author) {
+  message.mutable_details()->mutable_reply_to()->set_sender_id(author);
+  message.mutable_details()->mutable_reply_to()->set_message_id(40);
+  return message;
+}
+
+// Returns `message` as a thread-only reply to an earlier message by `author`.
+v1::Message in_thread_of(const v1::Message& message, std::uint64_t author) {
+  v1::Message reply = quoting(message, author);
+  reply.mutable_details()->set_thread_id(reply.details().reply_to().message_id());
+  reply.mutable_details()->set_thread_only(true);
+  return reply;
+}
+
+TEST(NotificationRules, NotificationsFollowTheSharedExamples) {
+  const std::map<std::string, v1::NotificationLevel> levels{{"default", v1::NOTIFICATION_LEVEL_UNSPECIFIED},
+                                                            {"all", v1::NOTIFICATION_LEVEL_ALL},
+                                                            {"mentions", v1::NOTIFICATION_LEVEL_MENTIONS},
+                                                            {"nothing", v1::NOTIFICATION_LEVEL_NOTHING}};
+  for (const auto& example : testing::notification_examples()) {
+    std::vector<std::string> notifying_kinds;
+    const auto send = [&](const std::string& kind, const v1::Message& message) {
+      const NotificationSettings settings{.level = levels.at(example.level),
+                                          .is_muted = example.is_muted,
+                                          .follows_thread = !example.is_direct && kind == "own thread"};
+      if (should_notify(message, kReader, settings)) {
+        notifying_kinds.push_back(kind);
+      }
+    };
+    const v1::Message plain = plain_message(example.is_direct);
+    send("plain", plain);
+    if (!example.is_direct) {
+      v1::Message mention = plain;
+      mention.mutable_details()->add_mentioned_ids(kReader);
+      send("mention", mention);
+      v1::Message to_all = plain;
+      to_all.mutable_details()->set_mentions_all(true);
+      send("@all", to_all);
+    }
+    send("quote", quoting(plain, kReader));
+    send("own thread", in_thread_of(plain, kReader));
+    send("other thread", in_thread_of(plain, kSender));
+    EXPECT_EQ(notifying_kinds, example.notifying_kinds) << example;
+  }
+}
+
+TEST(NotificationRules, GroupNotifiesOfAllMessagesByDefault) {
+  EXPECT_TRUE(should_notify(plain_message(), kReader, {.is_group = true}));
+  EXPECT_FALSE(should_notify(in_thread_of(plain_message(), kSender), kReader, {.is_group = true}));
+  EXPECT_FALSE(
+      should_notify(plain_message(), kReader, {.level = v1::NOTIFICATION_LEVEL_MENTIONS, .is_group = true}));
+}
+
+TEST(NotificationRules, MessageDoesNotNotifyItsSender) {
+  v1::Message message = plain_message();
+  message.mutable_details()->set_mentions_all(true);
+  EXPECT_FALSE(should_notify(message, kSender, {.level = v1::NOTIFICATION_LEVEL_ALL}));
+}
+
+TEST(NotificationRules, ThreadDoesNotNotifyAnAuthorWhoUnfollowedIt) {
+  EXPECT_FALSE(should_notify(in_thread_of(plain_message(), kReader), kReader, {.follows_thread = false}));
 }
 
 TEST(NotificationRules, QuietHoursUseTheirTimeZoneAndMayIncludeMidnight) {

@@ -1,5 +1,6 @@
 // Tests of notifications for messages in rooms, and of notification levels. To check without sleeping that a message
 // causes no notification, a test sends a direct message from Carol after it, and waits for that message's notification.
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
 import { until } from './fake_browser';
@@ -61,17 +62,58 @@ test('levels decide what notifies, and muting silences @all but not a name', asy
   expect(await shown()).toEqual([]);
 });
 
-test('at the level "mentions", a direct conversation notifies only of quotes and threads', async () => {
-  const { chat, shown } = await start();
-  const { id, senderId, conversationId } = chat.cluster.sendFrom('alice', 'bob', 'mine');
-  await chat.team.preferences.setLevel(conversationId, 'mentions');
-  const chatter = chat.cluster.sendFrom('bob', 'alice', 'chatter');
-  expect(await shown()).toEqual([]);
-  chat.cluster.sendFrom('bob', 'alice', 'answer', { replyTo: { messageId: id, senderId } });
-  expect(await shown()).toEqual(['bob: answer']);
-  chat.cluster.sendFrom('bob', 'alice', 'more', { threadId: chatter.id, threadOnly: true });
-  expect(await shown()).toEqual([expect.stringContaining(': more')]);
-});
+// tests/support/notification_examples.h explains this file, which the tests of Web Push and the CLI also read.
+const kExamples = JSON.parse(
+  readFileSync(new URL('../../tests/support/notification_examples.json', import.meta.url), 'utf8'),
+) as {
+  conversation: 'room' | 'direct';
+  level: 'default' | 'all' | 'mentions' | 'nothing';
+  muted: boolean;
+  notifies: string[];
+}[];
+
+test.each(kExamples.filter(({ conversation }) => conversation === 'room'))(
+  'a room follows the shared example for the level $level (muted: $muted)',
+  async ({ level, muted, notifies }) => {
+    const { chat, shown } = await start();
+    const mine = chat.post('mine', {}, 'alice');
+    if (level !== 'default') await chat.team.preferences.setLevel(chat.roomId, level);
+    await chat.team.rooms.mute(chat.roomId, muted);
+    const notifying: string[] = [];
+    const send = async (kind: string, body: string, details = {}) => {
+      const id = chat.post(body, details);
+      if ((await shown()).length > 0) notifying.push(kind);
+      return id;
+    };
+    const other = await send('plain', 'text');
+    await send('mention', '@alice');
+    await send('@all', '@all');
+    await send('quote', 'text', { replyTo: mine });
+    await send('own thread', 'text', { threadId: mine });
+    await send('other thread', 'text', { threadId: other });
+    expect(notifying).toEqual(notifies);
+  },
+);
+
+test.each(kExamples.filter(({ conversation }) => conversation === 'direct'))(
+  'a direct conversation follows the shared example for the level $level',
+  async ({ level, notifies }) => {
+    const { chat, shown } = await start();
+    const mine = chat.cluster.sendFrom('alice', 'bob', 'mine');
+    if (level !== 'default') await chat.team.preferences.setLevel(mine.conversationId, level);
+    const notifying: string[] = [];
+    const send = async (kind: string, details = {}) => {
+      const { id } = chat.cluster.sendFrom('bob', 'alice', 'text', details);
+      if ((await shown()).length > 0) notifying.push(kind);
+      return id;
+    };
+    const other = await send('plain');
+    await send('quote', { replyTo: { messageId: mine.id, senderId: mine.senderId } });
+    await send('own thread', { threadId: mine.id, threadOnly: true });
+    await send('other thread', { threadId: other, threadOnly: true });
+    expect(notifying).toEqual(notifies);
+  },
+);
 
 test('a notification follows an edit of its message, and closes when the message is deleted', async () => {
   const { chat } = await start();

@@ -2,6 +2,7 @@
 // attempt. scan_model_test.cc tests the scan's rules in combination.
 #include <gmock/gmock.h>
 
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 
 #include "tests/chat/delivery/delivery_setup.h"
 #include "tests/chat/statement_tracer.h"
+#include "tests/support/notification_examples.h"
 
 namespace parley::chat {
 namespace {
@@ -216,6 +218,39 @@ TEST_F(DeliveryQueriesTest, ThreadOnlyReplyIsReadOnlyInItsThread) {
   EXPECT_EQ(pushed_message(notices), reply);
   harness.apply_as<MarkThreadRead>(bob, thread);
   EXPECT_EQ(pushed_message(notices), MessageId());
+}
+
+TEST_F(DeliveryQueriesTest, PushesFollowTheSharedNotificationExamples) {
+  const std::map<std::string, NotificationLevel> levels{{"default", NotificationLevel::unspecified},
+                                                        {"all", NotificationLevel::all},
+                                                        {"mentions", NotificationLevel::mentions},
+                                                        {"nothing", NotificationLevel::nothing}};
+  write_to_bob();
+  const ConversationId direct = due_push(bobs_notices()).value().message.conversation;
+  for (const auto& example : parley::testing::notification_examples()) {
+    set_bobs_level(example.is_direct ? direct : room, levels.at(example.level));
+    harness.apply_as<SetMemberState>(bob, room, std::nullopt, example.is_muted);
+    std::vector<std::string> notifying_kinds;
+    const auto send = [&](const std::string& kind, SendMessage message) {
+      start = harness.position();
+      message.recipient = example.is_direct ? "bob" : "";
+      const MessageId id = post(ann, std::move(message));
+      if (const auto notices = bobs_notices(); !notices.empty() && pushed_message(notices) == id) {
+        notifying_kinds.push_back(kind);
+      }
+      return id;
+    };
+    const MessageId from_bob = post(bob, {.recipient = example.is_direct ? "ann" : ""});
+    const MessageId from_ann = send("plain", {});
+    if (!example.is_direct) {
+      send("mention", {.mentions = Mentions{.names = {"bob"}}});
+      send("@all", {.mentions = Mentions{.all = true}});
+    }
+    send("quote", {.reply_to = from_bob});
+    send("own thread", {.thread = from_bob});
+    send("other thread", {.thread = from_ann});
+    EXPECT_EQ(notifying_kinds, example.notifying_kinds) << example;
+  }
 }
 
 TEST_F(DeliveryQueriesTest, MutingSilencesAllButNotHere) {
