@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Checks the .proto files with buf: their style and comments, their formatting, and their compatibility with the
-# last release. Runs all three checks, and exits with 1 if any of them fails. The rules are in buf.yaml.
+# Checks the .proto files with buf: their style and comments, their formatting, and their compatibility with
+# earlier releases. Runs all three checks, and exits with 1 if any of them fails. The rules are in buf.yaml.
 #
-# The last release is described by the tests/released/VERSION.binpb.gz with the highest version, so the check needs
-# no git history. To add such a file for a new release, run this at the release's commit:
+# Each tests/released/VERSION.binpb.gz describes one release, so the check needs no git history.
+# To add such a file for a new release, run this at the release's commit:
 #
 #   build/buf/node_modules/.bin/buf build proto --exclude-source-info -o tests/released/VERSION.binpb.gz
 set -euo pipefail
@@ -29,12 +29,13 @@ fail() {
 }
 
 install_buf
-last_release=$(printf '%s\n' tests/released/*.binpb.gz | sort --version-sort | tail -n 1)
 
 "$buf" lint proto ||
   fail "buf lint failed. The rules are in proto/buf.yaml."
 "$buf" format proto --diff --exit-code ||
   fail "buf format failed. To fix the formatting, run: $buf format proto --write"
-"$buf" breaking proto --against "$last_release" ||
-  fail "buf breaking failed: the .proto files must stay compatible with $last_release."
+for release in tests/released/*.binpb.gz; do
+  "$buf" breaking proto --against "$release" ||
+    fail "buf breaking failed: the .proto files must stay compatible with $release."
+done
 exit "$exit_code"
