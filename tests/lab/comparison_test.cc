@@ -42,8 +42,11 @@ Ingredients ingredients_of(FaultKind kind) {
   return found;
 }
 
+// The protocols are named, so that these tests still pass after a reader has added another to the registry.
 const Comparison& small_comparison() {
-  static const Comparison kComparison = compare_protocols(all_protocols(), {.schedules = 600, .seed = 1});
+  static const Comparison kComparison = compare_protocols(
+      std::vector{*find_protocol("bully"), *find_protocol("write-to-all"), *find_protocol("raft")},
+      {.schedules = 600, .seed = 1});
   return kComparison;
 }
 
@@ -178,8 +181,9 @@ TEST(LabComparison, TheTableFitsATerminalAndReportsStorms) {
 }
 
 TEST(LabComparison, TheJsonHoldsEveryCount) {
-  ProtocolResults results{
-      .name = "p", .title = "P", .gains = {.availability = {{{9, 8}}}, .write_cost = {5, 6, 7}}};
+  ProtocolResults results{.name = "p",
+                          .title = "P",
+                          .availability_and_cost = {.availability = {{{9, 8}}}, .write_cost = {5, 6, 7}}};
   results.by_fault[1] = {
       .runs = 20, .stopped = 10, .broken = {1, 2, 3, 4, 5}, .sends = {40, 30}, .reads = {60, 50}};
   std::string json = format_comparison_json({.schedules = 20, .seed = 3, .protocols = {results}});

@@ -69,7 +69,8 @@ TEST(LabSearch, RandomSearchAloneFindsAShortCounterexample) {
 // example for that promise.
 TEST(LabSearch, NoExampleIsLongerThanWhatTheEnumerationFinds) {
   const std::vector<Example> examples = all_examples();
-  for (const Protocol& protocol : all_protocols()) {
+  for (const char* const name : {"bully", "write-to-all", "raft"}) {
+    const Protocol& protocol = *find_protocol(name);
     const std::vector<Counterexample> all_found =
         find_counterexamples(protocol, {.enumerated_steps = 2, .random_schedules = 0});
     EXPECT_EQ(all_found.empty(), protocol.name == "raft");

@@ -215,9 +215,10 @@ TEST(LabSimulator, CostsFollowTheCausalChainWithoutPeriodicMessages) {
 
 TEST(LabSimulator, AvailabilityCountsEverySetOfSurvivors) {
   // The test protocol kProbe answers a request if and only if server 1 is alive.
-  const Gains gains = measure_gains(kProbe, 1, 1);
-  EXPECT_THAT(gains.availability, ElementsAre(Availability{12, 4}, Availability{12, 8}, Availability{4, 4}));
-  EXPECT_EQ(gains.write_cost, (WriteCost{.writes = 2, .messages = 4, .hops = 4}));
+  const AvailabilityAndCost measured = measure_availability_and_cost(kProbe, 1, 1);
+  EXPECT_THAT(measured.availability,
+              ElementsAre(Availability{12, 4}, Availability{12, 8}, Availability{4, 4}));
+  EXPECT_EQ(measured.write_cost, (WriteCost{.writes = 2, .messages = 4, .hops = 4}));
 }
 
 TEST(LabSimulator, StopsAProtocolThatDoesNotComeToRest) {

@@ -35,24 +35,25 @@ void add_write_cost(const Operation& operation, WriteCost& cost) {
 
 }  // namespace
 
-Gains measure_gains(const Protocol& protocol, std::uint64_t seed, std::uint64_t rounds) {
-  Gains gains;
+AvailabilityAndCost measure_availability_and_cost(const Protocol& protocol, std::uint64_t seed,
+                                                  std::uint64_t rounds) {
+  AvailabilityAndCost measured;
   for (std::uint64_t round = 0; round < rounds; ++round) {
     for (unsigned alive = 1; alive < 1U << kSimulatedServers; ++alive) {
       const auto survivors = static_cast<std::uint32_t>(std::popcount(alive));
       const Schedule schedule = schedule_with_survivors(alive, derive_seed({seed, round, alive}));
-      Availability& availability = gains.availability[survivors - 1];
+      Availability& availability = measured.availability[survivors - 1];
       // Every step except the crashes is a request. Count them in the schedule and not in the history, so
       // that requests which never began because the simulator stopped the run count as unanswered.
       availability.requests += schedule.steps.size() - (kSimulatedServers - survivors);
       const SimulatedRun run = simulate(protocol, schedule, Detail::history_only);
       for (const Operation& operation : run.history.operations) {
         if (operation.succeeded && !operation.is_final_read) ++availability.answered;
-        if (survivors == kSimulatedServers) add_write_cost(operation, gains.write_cost);
+        if (survivors == kSimulatedServers) add_write_cost(operation, measured.write_cost);
       }
     }
   }
-  return gains;
+  return measured;
 }
 
 }  // namespace parley::lab

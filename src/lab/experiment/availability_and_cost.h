@@ -33,14 +33,15 @@ struct WriteCost {
   bool operator==(const WriteCost&) const = default;
 };
 
-struct Gains {
+struct AvailabilityAndCost {
   std::array<Availability, kSimulatedServers> availability;  // With one, two and three servers alive.
   WriteCost write_cost;
-  bool operator==(const Gains&) const = default;
+  bool operator==(const AvailabilityAndCost&) const = default;
 };
 
 // Measures the protocol's availability and the cost of its writes. In each round, and for each non-empty set
 // of servers, it crashes the other servers and then lets both users send and read.
-[[nodiscard]] Gains measure_gains(const Protocol& protocol, std::uint64_t seed, std::uint64_t rounds);
+[[nodiscard]] AvailabilityAndCost measure_availability_and_cost(const Protocol& protocol, std::uint64_t seed,
+                                                                std::uint64_t rounds);
 
 }  // namespace parley::lab

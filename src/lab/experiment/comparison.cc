@@ -10,15 +10,16 @@ namespace {
 
 // Availability and write cost (see availability_and_cost.h) vary little from run to run, so measuring them
 // takes far fewer runs than checking the promises.
-constexpr std::uint64_t kSchedulesPerGainsRound = 200;
-constexpr std::uint64_t kMaxGainsRounds = 50;
+constexpr std::uint64_t kSchedulesPerAvailabilityRound = 200;
+constexpr std::uint64_t kMaxAvailabilityRounds = 50;
 
 ProtocolResults results_of(const Protocol& protocol, const ComparisonOptions& options) {
-  const std::uint64_t rounds =
-      std::clamp<std::uint64_t>(options.schedules / kSchedulesPerGainsRound, 1, kMaxGainsRounds);
-  ProtocolResults results{.name = std::string(protocol.name),
-                          .title = std::string(protocol.title),
-                          .gains = measure_gains(protocol, options.seed, rounds)};
+  const std::uint64_t rounds = std::clamp<std::uint64_t>(options.schedules / kSchedulesPerAvailabilityRound,
+                                                         1, kMaxAvailabilityRounds);
+  ProtocolResults results{
+      .name = std::string(protocol.name),
+      .title = std::string(protocol.title),
+      .availability_and_cost = measure_availability_and_cost(protocol, options.seed, rounds)};
   const ScheduleSeries series{.count = options.schedules, .at = [&](std::uint64_t index) {
                                 return generate_schedule(options.seed, index);
                               }};

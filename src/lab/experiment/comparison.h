@@ -39,7 +39,7 @@ struct ProtocolResults {
   std::string name;
   std::string title;
   std::array<RunCounts, kAllFaultKinds.size()> by_fault;  // In the order of kAllFaultKinds.
-  Gains gains;
+  AvailabilityAndCost availability_and_cost;
 
   // Returns the number of runs that broke the promise, under all kinds of fault.
   [[nodiscard]] std::uint64_t runs_that_broke(Promise promise) const;

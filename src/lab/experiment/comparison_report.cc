@@ -50,16 +50,16 @@ std::string promise_table(const ProtocolResults& results) {
   return table;
 }
 
-std::string gains_table(const Comparison& comparison) {
+std::string availability_and_cost_table(const Comparison& comparison) {
   constexpr std::string_view kRow = "{:<19}  {:>10}  {:>10}  {:>10}  {:>18}  {:>21}\n";
   std::string table = fmt::format("{:<19}  {:>34}\n", "", "requests answered with");
   table += fmt::format(kRow, "", "1 server", "2 servers", "3 servers", "messages per write",
                        "round trips per write");
   for (const ProtocolResults& results : comparison.protocols) {
     const auto answered = [&](std::size_t servers) {
-      return answered_share(results.gains.availability[servers - 1]);
+      return answered_share(results.availability_and_cost.availability[servers - 1]);
     };
-    const WriteCost& cost = results.gains.write_cost;
+    const WriteCost& cost = results.availability_and_cost.write_cost;
     table +=
         fmt::format(kRow, results.name, answered(1), answered(2), answered(3),
                     quotient_text(cost.messages, cost.writes), quotient_text(cost.hops, 2 * cost.writes));
@@ -81,12 +81,12 @@ nlohmann::ordered_json results_as_json(const ProtocolResults& results) {
     cell["reads"] = {{"requests", counts.reads.requests}, {"answered", counts.reads.answered}};
   }
   std::size_t servers = 0;
-  for (const Availability& availability : results.gains.availability) {
+  for (const Availability& availability : results.availability_and_cost.availability) {
     json["availability"].push_back({{"servers_alive", ++servers},
                                     {"requests", availability.requests},
                                     {"answered", availability.answered}});
   }
-  const WriteCost& cost = results.gains.write_cost;
+  const WriteCost& cost = results.availability_and_cost.write_cost;
   json["write_cost"] = {{"writes", cost.writes}, {"messages", cost.messages}, {"hops", cost.hops}};
   return json;
 }
@@ -98,7 +98,7 @@ std::string format_comparison_table(const Comparison& comparison) {
       fmt::format("Runs that broke each promise, by kind of fault ({} {}, seed {})\n", comparison.schedules,
                   comparison.schedules == 1 ? "schedule" : "schedules", comparison.seed);
   for (const ProtocolResults& results : comparison.protocols) text += '\n' + promise_table(results);
-  return text + "\nAvailability and cost\n\n" + gains_table(comparison);
+  return text + "\nAvailability and cost\n\n" + availability_and_cost_table(comparison);
 }
 
 std::string format_comparison_json(const Comparison& comparison) {
