@@ -62,9 +62,13 @@ base::Result<bool> KeyStore::replace_if_unreadable() {
   if (!stored) {
     return std::unexpected(stored.error());
   }
-  const bool is_rotating =
-      settings_.certificate_manager && settings_.certificate_manager->refuses_joins(std::time(nullptr));
-  if (stored->state != State::unreadable || is_rotating) {
+  if (stored->state != State::unreadable) {
+    return false;
+  }
+  if (settings_.certificate_manager && settings_.certificate_manager->refuses_joins(std::time(nullptr))) {
+    spdlog::warn(
+        "the keys for push, webhooks and logins cannot be decrypted, and cannot be replaced during a CA "
+        "rotation; run parley cluster confirm-restore again when the rotation has finished");
     return false;
   }
   // Erase the restore copy of the lost keys. Otherwise a later restore could bring them back in place of the
