@@ -217,7 +217,10 @@ void add_activity_command(Command& program, const ActivityArgsPtr& args) {
 void add_activity_commands(Command& program) {
   const auto args = std::make_shared<ActivityArgs>();
   add_activity_command(program, args);
-  add_command_for_message(program, args, "mark-unread", "Mark a message as unread", mark_message_unread);
+  add_command_for_message(program, args, "mark-unread",
+                          "Mark a message as unread; in a room, all later "
+                          "messages too",
+                          mark_message_unread);
   add_command_for_message(program, args, "save", "Save a message for later", save_message)
       .options.push_back({.name = "--remove",
                           .value_name = {},

@@ -254,7 +254,7 @@ std::vector<Option> sso_options(AdminLoginArgs& args) {
            .parse = line_into(args.scopes)},
           {.name = "--admit",
            .value_name = "CLAIM=VALUE",
-           .help = "Admit only people with this claim, without an invitation; '' removes the rule",
+           .help = "Admit only people with this claim, who then need no invitation; '' removes the rule",
            .parse = line_into(args.admission_rule)},
           {.name = "--admins",
            .value_name = "CLAIM=VALUE",
@@ -262,7 +262,8 @@ std::vector<Option> sso_options(AdminLoginArgs& args) {
            .parse = line_into(args.admin_rule)},
           {.name = "--invitation",
            .value_name = "usual|skip",
-           .help = "With skip, anyone who can log in at the provider gets an account (default usual)",
+           .help = "With skip, anyone who can log in at the provider gets an account, unless registration is "
+                   "closed (default usual)",
            .parse = choice_into(args.invitation, {"usual", "skip"})},
           {.name = "--session-hours",
            .value_name = "N",

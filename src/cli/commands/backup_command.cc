@@ -126,7 +126,7 @@ void add_backup_command(Command& cluster) {
   command.arguments = {
       {.name = "FILE",
        .help =
-           "A new file, a FIFO, or - for standard output (input with --verify); backups are not encrypted",
+           "A new file, a FIFO, or - for standard output (input with --verify); the file is not encrypted",
        .parse = path_into(args->file)}};
   command.options = {{.name = "--verify",
                       .help = "Check an existing backup instead of making one; no node is needed",

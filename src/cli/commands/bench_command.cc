@@ -74,7 +74,9 @@ BenchOptionsPtr make_bench_options(BenchOptions options) {
 }  // namespace
 
 void add_bench_command(Command& program) {
-  Command& bench = add_command(program, "bench", "Benchmark a running cluster, using temporary accounts",
+  Command& bench = add_command(program, "bench",
+                               "Benchmark a running cluster, using temporary accounts; "
+                               "registration must be open",
                                "parley --servers 192.0.2.1:7700,192.0.2.2:7700 bench send");
   bench.footer += "\nClients are spread over the nodes in --servers, so list all nodes there.";
 

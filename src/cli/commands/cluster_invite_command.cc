@@ -50,7 +50,7 @@ ExitCode print_join_line(CliContext& context, const InviteMachineArgs& args) {
 void add_cluster_invite_command(Command& cluster) {
   const auto args = std::make_shared<InviteMachineArgs>();
   Command& command =
-      add_command(cluster, "invite", "Print the line with which another machine joins this cluster",
+      add_command(cluster, "invite", "Print the command that another machine runs to join this cluster",
                   "parley cluster invite");
   command.options = {{.name = "--id",
                       .value_name = "N",

@@ -49,8 +49,9 @@ void add_demo_command(Command& program) {
        .parse = flag_into(options->is_auto)},
       {.name = "--script",
        .value_name = "KEYS",
-       .help =
-           fmt::format("The keys that --auto presses: l k f c b w a s (default {})", demo::kDefaultScript),
+       .help = fmt::format("The steps of --auto: l kill leader, k kill another, f freeze, c cut off, b bring "
+                           "back, w wipe, a add, s restart all (default {})",
+                           demo::kDefaultScript),
        .parse = text_into(options->script)},
       {.name = "--pause",
        .value_name = "SECONDS",

@@ -301,7 +301,8 @@ void add_file_store_command(Command& cluster) {
   command.options = {data_option(args->data),
                      {.name = "--wait",
                       .value_name = {},
-                      .help = "Wait until the files are where the nodes' settings ask for them",
+                      .help = "Wait until all files have moved to the place that the keep-files setting "
+                              "names",
                       .parse = flag_into(args->wait)}};
   set_handler(command, [args](CliContext& context) { return show_file_store(context, *args); });
 }

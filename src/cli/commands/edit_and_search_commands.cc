@@ -178,8 +178,10 @@ void add_edit_and_search_commands(Command& program) {
                             .help = "The new text; - reads it from standard input",
                             .parse = words_into(args->words)});
   add_message_command(
-      "retract", "Delete a message for everyone: your own within 24 hours, or any in a room that you own", "",
-      retract_message);
+      "retract",
+      "Delete a message for everyone: your own within 24 hours, or any in your room if you are an "
+      "owner or an admin",
+      "", retract_message);
   Command& reacting = add_message_command("react", "React to a message", " 🎉", react_to_message);
   reacting.arguments.push_back({.name = "EMOJI",
                                 .arity = Arity::optional,

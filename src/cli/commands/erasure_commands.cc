@@ -220,7 +220,8 @@ void add_rename_and_erase_commands(Command& admin, const ErasureArgsPtr& args) {
                       .parse = flag_into(args->erases_messages)},
                      {.name = "--keep-messages",
                       .value_name = {},
-                      .help = "Keep the person's messages, under an anonymous name",
+                      .help = "Keep the messages that the person sent, under an anonymous name; received "
+                              "direct messages are still erased",
                       .parse = flag_into(args->keeps_messages)},
                      {.name = "--account-id",
                       .value_name = "ID",

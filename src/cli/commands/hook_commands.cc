@@ -230,7 +230,7 @@ ExitCode list_hook_deliveries(RpcHelper& rpc, const HookArgs& args) {
 Option hook_description_option(const HookArgsPtr& args) {
   return {.name = "--description",
           .value_name = "TEXT",
-          .help = "One line that says what the hook is for; users see that of a slash command",
+          .help = "One line that says what the hook is for; for a slash command, users see this line",
           .parse = line_into(args->description)};
 }
 
@@ -263,7 +263,9 @@ void add_hook_creation_commands(Command& hook, const HookArgsPtr& args) {
       .help = "Work only in this room, and add the bot to it (default: all the bot's conversations)",
       .parse = line_into(args->room)};
   Command& outgoing =
-      add_command(hook, "outgoing", "Call a URL for each message, and print the secret that signs the calls",
+      add_command(hook, "outgoing",
+                  "Create a hook that calls a URL for each message from a person, and "
+                  "print its signing secret",
                   "parley admin hook outgoing https://bot.example.org/messages --bot helper --room ops");
   outgoing.arguments = {url};
   outgoing.options = {

@@ -176,7 +176,8 @@ void add_import_command(Command& program) {
        .parse = text_into(options.source)},
       {.name = "--downloads",
        .value_name = "MODE",
-       .help = "For the files that only Slack has: required (default), optional (skip failures) or none",
+       .help = "Whether to download attached files from Slack: required (default), optional (skip failures) "
+               "or none",
        .parse = args::choice_into(args->downloads, {"required", "optional", "none"})},
       {.name = "--proxy",
        .value_name = "URL",

@@ -186,7 +186,7 @@ ExitCode confirm_restore(CliContext& context, const std::string& data) {
   return context.finish_write(outcome, [](const v1::ConfirmRestoreResponse& response) {
     print_line(response.was_unconfirmed()
                    ? "this cluster now replaces the original one, and resumes backups and outgoing requests"
-                   : "this cluster is not an unconfirmed restore, so nothing was changed");
+                   : "this cluster is not an unconfirmed restore, so there was nothing to confirm");
   });
 }
 
@@ -234,7 +234,8 @@ void add_scheduled_backup_commands(Command& cluster) {
   const auto data = std::make_shared<std::string>();
   Command& confirming = add_command(
       cluster, "confirm-restore",
-      "Declare that this restored cluster replaces the original, so that it makes backups and sends requests",
+      "Declare that this restored or recovered cluster replaces the original, so that backups, pushes and "
+      "other outgoing requests resume",
       "parley cluster confirm-restore");
   confirming.options = {data_option(*data)};
   set_handler(confirming, [data](CliContext& context) { return confirm_restore(context, *data); });

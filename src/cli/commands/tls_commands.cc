@@ -147,7 +147,8 @@ void add_tls_commands(Command& cluster) {
   init_command.arguments = {folder};
   init_command.options = {{.name = "--domain",
                            .value_name = "NAME,...",
-                           .help = "Restrict the CA to these domains, their subdomains and IP addresses",
+                           .help = "Restrict the CA to these domains and their subdomains; IP addresses are "
+                                   "not restricted",
                            .parse =
                                [args](const std::string& value) {
                                  const auto names = base::split_list(value);

@@ -190,7 +190,8 @@ void add_watch_command(Command& program) {
        .parse = flag_into(options->all)},
       {.name = "--notify",
        .value_name = {},
-       .help = "Like --all, with a bell and a desktop notification as set by notifications and quiet-hours",
+       .help = "Like --all, with a bell and desktop notifications; see parley notifications and parley "
+               "quiet-hours",
        .parse = flag_into(options->notifies)}};
   set_handler(command, [options](CliContext& context) { return run_watch(context, *options); });
 }

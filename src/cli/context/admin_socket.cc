@@ -50,11 +50,12 @@ ExitCode report_connect_error(const CliContext& context, const std::string& fold
 }  // namespace
 
 Option data_option(std::string& into) {
-  return {
-      .name = "--data",
-      .value_name = "DIR",
-      .help = "The data folder of the node on this machine (default ./parley-data, or else the service's)",
-      .parse = text_into(into)};
+  return {.name = "--data",
+          .value_name = "DIR",
+          .help =
+              "The local node's data folder (default: ./parley-data if it exists, or else the installed "
+              "node's folder)",
+          .parse = text_into(into)};
 }
 
 std::string local_data_folder(const std::string& data) {

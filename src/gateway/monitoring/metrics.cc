@@ -157,7 +157,7 @@ void add_load_metrics(MetricSamples& out, const service::ServiceLoad& load, cons
             static_cast<double>(load.response_bytes_in_flight));
   out.gauge("parley_open_streams", "Number of open streams, over gRPC and HTTP.",
             static_cast<double>(load.open_streams));
-  out.gauge("parley_http_connections", "Number of open HTTP connections.",
+  out.gauge("parley_http_connections", "Number of open HTTP connections, including those of gRPC clients.",
             static_cast<double>(http.connections));
   out.gauge("parley_http_streams", "Number of open HTTP streams.", static_cast<double>(http.streams));
   out.counter("parley_http_connections_total", "Number of HTTP connections accepted.",
@@ -169,7 +169,9 @@ void add_load_metrics(MetricSamples& out, const service::ServiceLoad& load, cons
   out.gauge("parley_loop_longest_stall_seconds",
             "Longest time that consensus could not run in the last one to two minutes, in seconds.",
             seconds(http.longest_loop_stall));
-  out.gauge("parley_tls_only", "1 if this node neither accepts nor sends unencrypted traffic.",
+  out.gauge("parley_tls_only",
+            "1 if this node requires TLS on its connections with clients, browsers and "
+            "other nodes. The redirect port and outgoing requests are not covered.",
             http.is_tls_only ? 1 : 0);
   if (http.certificate_expires_unix_s) {
     out.gauge("parley_certificate_expiry_timestamp_seconds",
@@ -179,8 +181,9 @@ void add_load_metrics(MetricSamples& out, const service::ServiceLoad& load, cons
               "1 if the --certificate files are unusable, so that the previous certificate is still in use.",
               http.is_certificate_refused ? 1 : 0);
     out.gauge("parley_certificate_problem",
-              "Always 1. The label says why clients may reject the certificate in use.", 1, "kind",
-              http.certificate_problem);
+              "Always 1. The label says why clients may reject the certificate in use, or is 'none' if there "
+              "is no problem.",
+              1, "kind", http.certificate_problem);
   }
   for (const auto& [status, count] : http.responses_by_status) {
     out.counter("parley_http_answers_total", "Number of HTTP responses, by status code.",
@@ -257,8 +260,8 @@ void add_delivery_metrics(MetricSamples& out, const service::DeliveryMetrics& de
   }
   for (const auto& [kind, counts] : kinds) {
     out.gauge("parley_delivery_failing_receivers",
-              "Number of subscriptions or hooks that have notices waiting after a failed attempt, or calls "
-              "set aside. 0 on a follower.",
+              "Number of push subscriptions or hooks with a failed delivery that is waiting to be retried. 0 "
+              "on a follower.",
               static_cast<double>(counts.failing), "kind", kind);
   }
   for (const auto& [kind, counts] : kinds) {
