@@ -18,7 +18,7 @@ import checks  # noqa: E402
 
 PAGE = "tests/scenarios.md"
 # The number of scenarios in each section, by the section's letter.
-SCENARIO_COUNTS = {"A": 28, "B": 19, "C": 8, "D": 9, "E": 11, "F": 13, "G": 7, "H": 10, "I": 6, "J": 22, "K": 12, "L": 12}
+SCENARIO_COUNTS = {"A": 28, "B": 19, "C": 8, "D": 9, "E": 11, "F": 13, "G": 7, "H": 10, "I": 6, "J": 22, "K": 13, "L": 12}
 # These sections are not tables. They list golden scripts, one for each scenario.
 SCRIPT_SECTIONS = ("A", "B")
 
