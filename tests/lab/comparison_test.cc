@@ -42,7 +42,7 @@ Ingredients ingredients_of(FaultKind kind) {
   return found;
 }
 
-// The protocols are named, so that these tests still pass after a reader has added another to the registry.
+// Compares only the three built-in protocols, so that registering another one does not change the results.
 const Comparison& small_comparison() {
   static const Comparison kComparison = compare_protocols(
       std::vector{*find_protocol("bully"), *find_protocol("write-to-all"), *find_protocol("raft")},

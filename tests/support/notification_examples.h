@@ -1,12 +1,12 @@
 // Reads notification_examples.json. Web Push, the CLI and the web app each implement the notification rules,
 // and the tests of all three use that file so that the implementations cannot drift apart.
 //
-// Each example gives a reader's settings for a conversation. A test applies those settings, sends one message
-// of each of the following kinds in this order, and checks which of them notify the reader:
+// Each example gives a user's settings for a conversation. A test applies those settings, sends one message
+// of each of the following kinds in this order, and checks which of them notify the user:
 // - "plain": an ordinary message.
-// - "mention" and "@all": a mention of the reader's name, and a mention of everybody. Only rooms have these.
-// - "quote": a message that quotes one of the reader's messages.
-// - "own thread": a thread-only reply to the reader's message. The reader follows that thread automatically.
+// - "mention" and "@all": a mention of the user's name, and a mention of everybody. Only rooms have these.
+// - "quote": a message that quotes one of the user's messages.
+// - "own thread": a thread-only reply to the user's message. The user follows that thread automatically.
 // - "other thread": a thread-only reply to another account's message.
 #pragma once
 

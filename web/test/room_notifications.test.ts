@@ -62,7 +62,7 @@ test('levels decide what notifies, and muting silences @all but not a name', asy
   expect(await shown()).toEqual([]);
 });
 
-// tests/support/notification_examples.h explains this file, which the tests of Web Push and the CLI also read.
+// The tests of Web Push and the CLI use the same examples. tests/support/notification_examples.h explains them.
 const kExamples = JSON.parse(
   readFileSync(new URL('../../tests/support/notification_examples.json', import.meta.url), 'utf8'),
 ) as {
