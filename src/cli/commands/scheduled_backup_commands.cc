@@ -186,7 +186,7 @@ ExitCode confirm_restore(CliContext& context, const std::string& data) {
   return context.finish_write(outcome, [](const v1::ConfirmRestoreResponse& response) {
     print_line(response.was_unconfirmed()
                    ? "this cluster now replaces the original one, and resumes backups and outgoing requests"
-                   : "this cluster is not an unconfirmed restore, so there was nothing to confirm");
+                   : "this cluster is already confirmed, or was never restored");
   });
 }
 
@@ -237,6 +237,10 @@ void add_scheduled_backup_commands(Command& cluster) {
       "Declare that this restored or recovered cluster replaces the original, so that backups, pushes and "
       "other outgoing requests resume",
       "parley cluster confirm-restore");
+  confirming.footer =
+      "If the cluster cannot decrypt its keys for push, webhooks and logins, this command replaces them.\n"
+      "Run parley cluster doctor first to see whether that is the case.\n\n" +
+      confirming.footer;
   confirming.options = {data_option(*data)};
   set_handler(confirming, [data](CliContext& context) { return confirm_restore(context, *data); });
 }
