@@ -20,7 +20,7 @@ parley_library(parley_chat
     model/access_types.cc model/command_result.cc model/errors.cc model/glob.cc
     model/delivery_types.cc model/integration_types.cc model/request_validation.cc model/session_token.cc
     query/message_selection.cc query/page_token.cc query/reader.cc query/reader_access_control.cc
-    query/reader_accounts.cc query/reader_activity.cc query/reader_conversations.cc query/reader_event_replay.cc
+    query/reader_accounts.cc query/reader_activity.cc query/reader_direct_conversations.cc query/reader_event_replay.cc
     query/reader_files.cc query/reader_messages.cc query/reader_rooms.cc query/room_unread_counter.cc
     query/delivery_rules.cc query/delivery_scan.cc query/reader_delivery.cc query/reader_integrations.cc
     search/search_index.cc search/search_query.cc search/search_shards.cc search/search_terms.cc

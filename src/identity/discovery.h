@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "identity/id_token_signature.h"
 #include "identity/provider_http.h"
-#include "identity/signing_keys.h"
 
 namespace parley::identity {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "identity/claims.h"
+#include "identity/id_token_claims.h"
 #include "identity/provider_cache.h"
 #include "identity/token_request.h"
 #include "tls/base64url.h"

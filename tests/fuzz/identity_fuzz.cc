@@ -7,11 +7,11 @@
 #include "base/ensure.h"
 #include "base/text/terminal_escaping.h"
 #include "identity/cbor_map.h"
-#include "identity/claims.h"
 #include "identity/cose_key.h"
+#include "identity/id_token_claims.h"
+#include "identity/id_token_signature.h"
 #include "identity/passkeys.h"
 #include "identity/recovery_codes.h"
-#include "identity/signing_keys.h"
 #include "identity/totp.h"
 #include "identity/typed_code.h"
 

@@ -1,4 +1,4 @@
-#include "identity/claims.h"
+#include "identity/id_token_claims.h"
 
 #include <algorithm>
 

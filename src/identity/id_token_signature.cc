@@ -1,4 +1,4 @@
-#include "identity/signing_keys.h"
+#include "identity/id_token_signature.h"
 
 #include <cjose/cjose.h>
 #include <openssl/err.h>
