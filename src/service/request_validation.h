@@ -127,7 +127,7 @@ template <class Id>
   return ids;
 }
 
-// Rejects a page size that is out of range. The queries in src/chat would silently reduce it to the maximum.
+// Rejects a page size that is negative or too large. The queries in src/chat silently reduce a large one.
 [[nodiscard]] inline base::Result<void> check_page_size(std::int32_t page_size) {
   if (page_size >= 0 && page_size <= base::kMaxPageSize) {
     return {};

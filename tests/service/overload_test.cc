@@ -45,7 +45,7 @@ TEST(Overload, CallsInFlightAreBounded) {
                            alice.authorization()));
 }
 
-// A request that can never be accepted must not get an overload error, which would invite a retry.
+// A request that exceeds kMaxRequestBytes must not get an overload error, which would invite a retry.
 TEST(Overload, OversizedRequestIsReportedAsTooLargeRatherThanAsOverload) {
   auto options = fast_service_options();
   options.max_request_bytes_in_flight = 1'000;

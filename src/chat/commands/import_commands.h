@@ -102,7 +102,7 @@ struct LockForImport {
 
 // All reactions with one emoji to an imported message.
 struct ImportedReaction {
-  std::string emoji;  // The emoji, in normalized form.
+  std::string emoji;  // As returned by check_emoji(), which may add or remove a variation selector.
   std::vector<AccountId> accounts;
 
   using Fields = FieldList<Field<1, &ImportedReaction::emoji>, Field<2, &ImportedReaction::accounts>>;

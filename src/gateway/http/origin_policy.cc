@@ -43,10 +43,10 @@ bool is_verified_same_origin(const Request& request) {
          (origin.starts_with("https://") || address->host_port.is_loopback());
 }
 
-// Returns true if a GET or HEAD request is to be served although its Host is not one of the cluster's
-// addresses. Serving it is safe, because it changes nothing and the web app's files are public. Such a
-// request is normally rejected only so that the operator notices early that --advertise-http is missing. In
-// two cases an unknown Host does not keep the web app from working, so there is nothing to point out:
+// Returns true if a GET or HEAD request may be served although its Host is not one of the cluster's
+// addresses. For these requests, the Host check is not a security measure, because they change nothing and
+// the web app's files are public. The check only shows the operator early that --advertise-http is missing.
+// It is skipped in the two cases in which the web app works without that setting:
 // - The browser uses TLS or a loopback address, which shows in the header Sec-Fetch-Site.
 // - A proxy has put its own name into Host. Most proxies send X-Forwarded-For or use HTTP/1.0, and browsers
 //   do neither.

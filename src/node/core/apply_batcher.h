@@ -35,7 +35,7 @@ class ApplyBatcher {
   CorePorts& ports_;
   SnapshotInstaller& snapshots_;
   ApplyBatch batch_;
-  bool has_writer_ = false;  // A writer is waiting for an entry in batch_.
+  bool has_writer_ = false;  // A write request is waiting for the result of an entry in batch_.
   SteadyTime submitted_at_;
 };
 

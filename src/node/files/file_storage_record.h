@@ -51,7 +51,7 @@ struct FileStorageRecord {
   // may still be running, so their folders are only read. The list is cleared once this cluster has its own
   // copy of every chunk.
   std::vector<std::string> inherited_folders;
-  // The progress of `copying_out` or `copying_back`: all chunks up to this hash have been copied.
+  // While chunks are being copied to or from a store, all chunks up to this hash have been copied.
   base::BlobHash copied_through;
   std::uint64_t moves_back = 0;  // How often the phase `copying_back` has begun.
   // Each object's name contains a log position. An object at or below this position may be the target of a

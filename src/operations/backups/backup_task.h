@@ -40,7 +40,7 @@ class BackupTask final : public Task {
   [[nodiscard]] base::Result<BackupStatus> status(node::ReadMode mode = node::ReadMode::stale);
   // Makes a backup due at once, preferably on this node. That backup has ended once
   // BackupStatus::finished_attempts reaches the returned number. Fails with NO_BACKUP_LOCATION on a node
-  // without settings, and with RESTORE_UNCONFIRMED in a rehearsal.
+  // that lacks the setting backup-to, and with RESTORE_UNCONFIRMED in a rehearsal.
   [[nodiscard]] base::Result<std::uint64_t> request_backup();
 
  private:

@@ -68,8 +68,8 @@ struct StepDown {
 };
 using Decision = std::variant<ChangeMembers, HandOver, StepDown>;
 
-// The reason why MembershipPolicy rejected a request. A comment that begins with method names applies only to
-// those methods.
+// The reason why MembershipPolicy rejected a request. If the comment on a value begins with method names,
+// only those methods return that value.
 enum class PolicyError : std::uint8_t {
   not_leader,        // This node is not the leader, or is handing over. Ask the leader.
   cannot_commit,     // The leader has no active quorum, or is new and still awaits responses. Retry.
