@@ -49,15 +49,16 @@ TEST(NotificationRules, NotificationsFollowTheSharedExamples) {
     std::vector<std::string> notifying_kinds;
     const auto send = [&](const std::string& kind, const v1::Message& message) {
       const NotificationSettings settings{.level = levels.at(example.level),
+                                          .is_group = example.is_group(),
                                           .is_muted = example.is_muted,
-                                          .follows_thread = !example.is_direct && kind == "own thread"};
+                                          .follows_thread = !example.is_direct() && kind == "own thread"};
       if (should_notify(message, kReader, settings)) {
         notifying_kinds.push_back(kind);
       }
     };
-    const v1::Message plain = plain_message(example.is_direct);
+    const v1::Message plain = plain_message(example.is_direct());
     send("plain", plain);
-    if (!example.is_direct) {
+    if (!example.is_direct()) {
       v1::Message mention = plain;
       mention.mutable_details()->add_mentioned_ids(kReader);
       send("mention", mention);

@@ -2,6 +2,7 @@
 // nodes have real TLS folders.
 #include "operations/integrations/key_store.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -10,6 +11,7 @@
 #include "operations/ca_rotation/ca_rotation.h"
 #include "operations/integrations/restore_copy_of_keys.h"
 #include "tests/operations/fake_cluster.h"
+#include "tests/support/captured_log.h"
 #include "tests/support/test_folder.h"
 #include "tls/certificate_files.h"
 #include "tls/certificate_manager.h"
@@ -158,12 +160,16 @@ TEST_F(KeyStoreTest, LostKeysAreReplacedOnlyOnRequestAndNeverDuringACaRotation) 
   KeyStore store = open(replacement);
   std::ignore = store.run_once({});
   EXPECT_EQ(store.state(), KeyStore::State::unreadable);
+  const parley::testing::CapturedLog log;
   replacement->set_rotation_unfinished(true);
   EXPECT_EQ(store.replace_if_unreadable(), false);
   replacement->set_rotation_unfinished(false);
   EXPECT_EQ(keys_of(open(original)), lost);
 
   EXPECT_EQ(store.replace_if_unreadable(), true);
+  EXPECT_THAT(log.lines(),
+              ::testing::ElementsAre(::testing::HasSubstr("cannot be replaced during a CA rotation"),
+                                     ::testing::HasSubstr("replaced the keys")));
   EXPECT_EQ(store.state(), KeyStore::State::sealed);
   EXPECT_NE(keys_of(open(replacement)), lost);
   EXPECT_EQ(fake.record(kRestoreCopyRecord).value, "");

@@ -4,7 +4,9 @@
 // Each example gives a user's settings for a conversation. A test applies those settings, sends one message
 // of each of the following kinds in this order, and checks which of them notify the user:
 // - "plain": an ordinary message.
-// - "mention" and "@all": a mention of the user's name, and a mention of everybody. Only rooms have these.
+// - "mention" and "@all": a mention of the user's name, and a mention of everybody. Only rooms and groups
+// have
+//   these.
 // - "quote": a message that quotes one of the user's messages.
 // - "own thread": a thread-only reply to the user's message. The user follows that thread automatically.
 // - "other thread": a thread-only reply to another account's message.
@@ -24,14 +26,17 @@
 namespace parley::testing {
 
 struct NotificationExample {
-  bool is_direct = false;
-  std::string level;  // "default", "all", "mentions" or "nothing".
+  std::string conversation;  // "room", "group" or "direct".
+  std::string level;         // "default", "all", "mentions" or "nothing".
   bool is_muted = false;
   std::vector<std::string> notifying_kinds;
 
+  [[nodiscard]] bool is_direct() const { return conversation == "direct"; }
+  [[nodiscard]] bool is_group() const { return conversation == "group"; }
+
   friend std::ostream& operator<<(std::ostream& out, const NotificationExample& example) {
-    return out << (example.is_muted ? "muted " : "") << (example.is_direct ? "direct conversation" : "room")
-               << " at the level " << example.level;
+    return out << (example.is_muted ? "muted " : "") << example.conversation << " at the level "
+               << example.level;
   }
 };
 
@@ -43,7 +48,7 @@ inline std::vector<NotificationExample> notification_examples() {
   for (const google::protobuf::Value& row : rows.values()) {
     const auto& fields = row.struct_value().fields();
     NotificationExample& example = examples.emplace_back();
-    example.is_direct = fields.at("conversation").string_value() == "direct";
+    example.conversation = fields.at("conversation").string_value();
     example.level = fields.at("level").string_value();
     example.is_muted = fields.at("muted").bool_value();
     for (const google::protobuf::Value& kind : fields.at("notifies").list_value().values()) {

@@ -6,8 +6,8 @@ import { expect, test } from 'vitest';
 import { until } from './fake_browser';
 import { TeamFixture } from './team_fixture';
 
-async function start() {
-  const chat = new TeamFixture();
+async function start({ group = false } = {}) {
+  const chat = new TeamFixture({ group });
   await chat.signIn();
   // Returns the notifications since the last call, except those for Carol's direct messages.
   const shown = async (): Promise<string[]> => {
@@ -66,16 +66,16 @@ test('levels decide what notifies, and muting silences @all but not a name', asy
 const kExamples = JSON.parse(
   readFileSync(new URL('../../tests/support/notification_examples.json', import.meta.url), 'utf8'),
 ) as {
-  conversation: 'room' | 'direct';
+  conversation: 'room' | 'group' | 'direct';
   level: 'default' | 'all' | 'mentions' | 'nothing';
   muted: boolean;
   notifies: string[];
 }[];
 
-test.each(kExamples.filter(({ conversation }) => conversation === 'room'))(
-  'a room follows the shared example for the level $level (muted: $muted)',
-  async ({ level, muted, notifies }) => {
-    const { chat, shown } = await start();
+test.each(kExamples.filter(({ conversation }) => conversation !== 'direct'))(
+  'a $conversation follows the shared example for the level $level (muted: $muted)',
+  async ({ conversation, level, muted, notifies }) => {
+    const { chat, shown } = await start({ group: conversation === 'group' });
     const mine = chat.post('mine', {}, 'alice');
     if (level !== 'default') await chat.team.preferences.setLevel(chat.roomId, level);
     await chat.team.rooms.mute(chat.roomId, muted);

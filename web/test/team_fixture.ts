@@ -18,10 +18,10 @@ export class TeamFixture {
   readonly peer;
   tab = this.openTab();
 
-  constructor() {
+  constructor({ group = false } = {}) {
     this.cluster.hasRooms = true;
     for (const name of ['alice', 'bob', 'carol']) this.cluster.addPerson(name);
-    this.roomId = this.server.addRoom('general');
+    this.roomId = this.server.addRoom('general', { group });
     this.peer = { name: '#general', conversationId: this.roomId };
   }
 

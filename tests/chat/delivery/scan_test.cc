@@ -227,22 +227,25 @@ TEST_F(DeliveryQueriesTest, PushesFollowTheSharedNotificationExamples) {
                                                         {"nothing", NotificationLevel::nothing}};
   write_to_bob();
   const ConversationId direct = due_push(bobs_notices()).value().message.conversation;
+  const RoomId ordinary_room = room;
+  const RoomId group = harness.apply_as<OpenGroup>(ann, std::vector{bob.id, cat.id}).room;
   for (const auto& example : parley::testing::notification_examples()) {
-    set_bobs_level(example.is_direct ? direct : room, levels.at(example.level));
+    room = example.is_group() ? group : ordinary_room;
+    set_bobs_level(example.is_direct() ? direct : room, levels.at(example.level));
     harness.apply_as<SetMemberState>(bob, room, std::nullopt, example.is_muted);
     std::vector<std::string> notifying_kinds;
     const auto send = [&](const std::string& kind, SendMessage message) {
       start = harness.position();
-      message.recipient = example.is_direct ? "bob" : "";
+      message.recipient = example.is_direct() ? "bob" : "";
       const MessageId id = post(ann, std::move(message));
       if (const auto notices = bobs_notices(); !notices.empty() && pushed_message(notices) == id) {
         notifying_kinds.push_back(kind);
       }
       return id;
     };
-    const MessageId from_bob = post(bob, {.recipient = example.is_direct ? "ann" : ""});
+    const MessageId from_bob = post(bob, {.recipient = example.is_direct() ? "ann" : ""});
     const MessageId from_ann = send("plain", {});
-    if (!example.is_direct) {
+    if (!example.is_direct()) {
       send("mention", {.mentions = Mentions{.names = {"bob"}}});
       send("@all", {.mentions = Mentions{.all = true}});
     }

@@ -2,7 +2,6 @@
 // runs, and PARLEY_RUNS sets their number.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <spdlog/sinks/ringbuffer_sink.h>
 #include <spdlog/spdlog.h>
 
 #include <memory>
@@ -13,6 +12,7 @@
 #include "operations/file_store/file_mover.h"
 #include "operations/file_store/store_check.h"
 #include "tests/operations/file_store/simulated_files.h"
+#include "tests/support/captured_log.h"
 #include "tests/support/test_environment.h"
 
 namespace parley::operations {
@@ -221,9 +221,7 @@ TEST_F(FileMove, BeginsOnlyWhenEveryMemberAsksForItAndCanUseTheStore) {
 }
 
 TEST_F(FileMove, LogsAChangedProblemAtMostOnceAMinute) {
-  const auto log = std::make_shared<spdlog::sinks::ringbuffer_sink_mt>(10);
-  const auto usual_logger = spdlog::default_logger();
-  spdlog::set_default_logger(std::make_shared<spdlog::logger>("test", log));
+  const parley::testing::CapturedLog log;
   FileMover mover(cluster, cluster.opener(), 1);
   const auto fail_at = [&](std::int64_t time_s, const char* problem) {
     cluster.clock_s = time_s;
@@ -235,9 +233,8 @@ TEST_F(FileMove, LogsAChangedProblemAtMostOnceAMinute) {
   fail_at(59, "wrong region");
   fail_at(60, "wrong bucket");
   fail_at(200, "wrong bucket");
-  spdlog::set_default_logger(usual_logger);
-  EXPECT_THAT(log->last_formatted(), ::testing::ElementsAre(::testing::HasSubstr("wrong key"),
-                                                            ::testing::HasSubstr("wrong bucket")));
+  EXPECT_THAT(log.lines(), ::testing::ElementsAre(::testing::HasSubstr("wrong key"),
+                                                  ::testing::HasSubstr("wrong bucket")));
 }
 
 TEST_F(FileMove, NextLeaderContinuesAtTheCursor) {
