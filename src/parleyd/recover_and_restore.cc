@@ -24,7 +24,8 @@ namespace {
 constexpr const char* kConfirmationAdvice =
     "The new cluster counts as a rehearsal, so it makes no scheduled backups, and contacts no service "
     "except to read from a file store. If it replaces the old cluster, run parley cluster confirm-restore "
-    "after starting it.\n";
+    "after starting it. Run parley cluster doctor before that, because confirm-restore replaces the keys for "
+    "push, webhooks and logins if the cluster cannot decrypt them.\n";
 
 void print_recovery_summary(const Options& options, const node::RecoverySummary& survival) {
   std::vector<std::uint32_t> nodes;
@@ -193,7 +194,7 @@ int restore(const Options& options) {
   fmt::print(
       "Accounts, passwords and sessions have also returned to the time of the backup.\nNode "
       "{} is now a single-node cluster with a new cluster id. Start it without --restore and --cluster, then "
-      "start the other nodes with an empty --data and --join.\n{}",
+      "start the other nodes with --join and an empty data folder.\n{}",
       options.id.value(), kConfirmationAdvice);
   return EXIT_SUCCESS;
 }

@@ -56,7 +56,9 @@ Result<CertificateAuthority> store_ca(const std::string& folder,
                                       const std::function<Result<CertificateAuthority>()>& obtain_ca) {
   for (const std::string& path : {ca_certificate_file(folder), ca_key_file(folder)}) {
     if (::access(path.c_str(), F_OK) == 0) {
-      return std::unexpected(path + " already exists and was left unchanged");
+      return std::unexpected(path +
+                             " already exists and was left unchanged; to use another CA, first move all "
+                             "files out of that folder");
     }
   }
   if (::mkdir(folder.c_str(), 0755) != 0 && errno != EEXIST) {

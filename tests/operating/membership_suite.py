@@ -97,7 +97,7 @@ class Membership(ProgramTest):
         self.add_others(machines)
         self.assertEqual(self.status(machines, 2)["clusterId"], self.status(machines, 1)["clusterId"])
         self.assert_no_warning(machines)
-        self.assertIn("voters: 1 of 2 nodes, and none of them can fail now",
+        self.assertIn("voters: 1 of 2 nodes, and the chat needs every working voter",
                       self.parley("cluster", "status", "--data", machines.data_folder(1)))
 
     def test_removing_the_leader_through_another_node_reports_success(self) -> None:

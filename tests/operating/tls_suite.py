@@ -101,7 +101,7 @@ class Tls(ProgramTest):
         cluster.start()
         second = self.client_context(self.issue_certificate("good", "tls", "node 2"))
         self.assertIn(b"the certificate does not belong to node 3", exchange(cluster.peer[1], hello(3), second))
-        self.assertIn(b"forwarding the request to the leader", exchange(cluster.peer[1], hello(2), second))
+        self.assertIn(b"until the leader has added it", exchange(cluster.peer[1], hello(2), second))
 
     def test_plaintext_on_client_port_is_rejected(self) -> None:
         cluster = self.cluster(1, tls=True)
@@ -113,7 +113,7 @@ class Tls(ProgramTest):
         cluster.tls = tls
         register(cluster)  # The name is still free, so none of the rejected calls took effect.
         cluster.stop()
-        self.assertEqual(cluster.log_file(1).read_text().count("refused a connection"), 1)
+        self.assertEqual(cluster.log_file(1).read_text().count("could not establish TLS"), 1)
 
     def test_a_browser_is_redirected_to_https_and_programs_are_refused(self) -> None:
         cluster = self.cluster(1, tls=True)

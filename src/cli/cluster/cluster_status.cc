@@ -104,8 +104,11 @@ std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
     return "";
   }
   const int may_fail = std::max(0, reachable_voters - (voters / 2 + 1));
-  return fmt::format("voters: {} of {} nodes, and {} of them can fail now; not voting until {}: node{} {}",
-                     voters, status.nodes_size(), may_fail == 0 ? "none" : std::to_string(may_fail),
+  const std::string tolerance = may_fail == 0
+                                    ? "the chat needs every working voter"
+                                    : fmt::format("the chat survives the loss of {} of them", may_fail);
+  return fmt::format("voters: {} of {} nodes, and {}; not voting until {}: node{} {}", voters,
+                     status.nodes_size(), tolerance,
                      status.nodes_size() == 2 ? "a third node joins" : "connected and caught up",
                      learners.size() == 1 ? "" : "s", fmt::join(learners, ", "));
 }

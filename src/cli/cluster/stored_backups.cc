@@ -31,7 +31,10 @@ ExitCode fail_with_repository_error(const CliContext& context, const backup_repo
     case ErrorKind::newer_format:
       return context.fail(base::refused(base::Code::data_loss, "BAD_BACKUP", error.message));
     case ErrorKind::wrong_key:
-      return context.fail(base::refused(base::Code::permission_denied, "WRONG_BACKUP_KEY", error.message));
+      return context.fail(
+          base::refused(base::Code::permission_denied, "WRONG_BACKUP_KEY",
+                        error.message + " (this command takes the key from --backup-key-file, or else from "
+                                        "the settings file that --config names)"));
     default:
       return context.fail(
           base::refused(base::Code::failed_precondition, "BACKUP_STORE_FAILED", error.message));

@@ -312,8 +312,9 @@ ExitCode reset_password(CliContext& context, const std::string& code, const std:
   const auto outcome = context.client().write<v1::ResetPasswordResponse>(request, call);
   progress.end();
   return context.finish_write(outcome, [&context](const v1::ResetPasswordResponse&) {
-    print_line(fmt::format("password set, and all sessions have ended; to log in, run: {} login NAME",
-                           context.command_prefix()));
+    print_line(fmt::format(
+        "password set, and all sessions have ended; log in with your account's name: {} login NAME",
+        context.command_prefix()));
   });
 }
 

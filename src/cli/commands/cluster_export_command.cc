@@ -47,7 +47,9 @@ std::string check_cluster_export_args(const ClusterExportArgs& args) {
     return "--from-backup - reads a backup from a pipe, but standard input is a terminal";
   }
   if (std::error_code ignored; std::filesystem::is_directory(args.backup_file, ignored)) {
-    return args.backup_file + " is a folder, but --from-backup needs a file from `parley cluster backup`";
+    return args.backup_file +
+           " is a folder, but --from-backup needs a file from `parley cluster backup`; to export a scheduled "
+           "backup, restore it first and export from the restored node";
   }
   return {};
 }

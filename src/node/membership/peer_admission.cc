@@ -75,7 +75,7 @@ std::expected<void, std::string> PeerAdmission::check_member(const Hello& hello)
                           "replaces the old one after that has been unreachable for a few seconds (if the "
                           "address has changed, run `parley cluster replace {0}`)",
                           peer.id.value())
-            : fmt::format("node {} asked to join; forwarding the request to the leader", peer.id.value()));
+            : fmt::format("node {} must wait until the leader has added it", peer.id.value()));
   }
   return std::unexpected(
       fmt::format("node {} is not a member of this cluster; it may have been removed", peer.id.value()));
@@ -95,10 +95,10 @@ std::expected<void, std::string> PeerAdmission::check(const Hello& hello) const 
         base::to_string(cluster_id_)));
   }
   if (!process_guard_.is_accepted_process({hello.self, hello.process_run_id})) {
-    return std::unexpected(
-        fmt::format("another process is running as node {} with the same data, or stopped only a moment ago; "
-                    "if one of them is a copy, start it with a different --id, an empty --data and --join",
-                    hello.self.id.value()));
+    return std::unexpected(fmt::format(
+        "another process is running as node {} with the same data, or stopped only a moment ago; "
+        "if one of them is a copy, start it with --join, a different --id and an empty data folder",
+        hello.self.id.value()));
   }
   if (is_bootstrapped) {
     return check_member(hello);

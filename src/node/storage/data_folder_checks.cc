@@ -85,8 +85,9 @@ std::optional<std::string> check_loopback_peer_address(const FolderOwner& owner,
     return std::nullopt;
   }
   return fmt::format(
-      "this node is one of {} members, but listens for peers on {}, which other machines cannot reach; start "
-      "it with the cluster's --cluster list or with --peer",
+      "this node is one of {} members, but listens for peers on {}, which other machines cannot reach; "
+      "unless all members run on this machine, start it with the cluster's --cluster list or with a "
+      "reachable --peer address",
       members, identity.cluster_list.front().peer_address);
 }
 

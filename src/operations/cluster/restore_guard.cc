@@ -1,5 +1,7 @@
 #include "operations/cluster/restore_guard.h"
 
+#include <spdlog/spdlog.h>
+
 #include "chat/model/cluster_record.h"
 
 namespace parley::operations {
@@ -27,6 +29,7 @@ base::Result<bool> RestoreGuard::confirm() {
   if (!written && written.error().reason != kRecordChanged) {
     return std::unexpected(written.error());
   }
+  spdlog::info("the restore is confirmed, so this cluster resumes backups and outgoing requests");
   return true;
 }
 

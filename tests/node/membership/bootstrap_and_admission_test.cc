@@ -231,7 +231,7 @@ TEST(PeerAdmission, AdmitsOnlyCurrentIncarnationsOfMembers) {
   EXPECT_THAT(wiped.error(), HasSubstr("already has a node 3"));
   const auto joining = admission.check(hello(member(4)));
   ASSERT_FALSE(joining);
-  EXPECT_THAT(joining.error(), HasSubstr("node 4 asked to join"));
+  EXPECT_THAT(joining.error(), HasSubstr("node 4 must wait until the leader has added it"));
 }
 
 TEST(PeerAdmission, AdmitsAnyNodeOfClusterWhileConfigurationMayBeOutdated) {
