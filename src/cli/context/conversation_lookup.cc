@@ -73,8 +73,8 @@ base::Result<std::uint64_t> find_direct_conversation_id(CliContext& context, con
   return std::unexpected(error);
 }
 
-// Returns the names of these accounts in the given order. An id for which the node returns no profile is
-// skipped.
+// Returns the names of these accounts in the given order. Skips unknown and deleted accounts. The name of a
+// deleted account no longer identifies it, and may already belong to a new account.
 base::Result<std::vector<std::string>> find_account_names(CliContext& context,
                                                           const std::vector<std::uint64_t>& ids) {
   v1::GetProfilesRequest request;
@@ -86,7 +86,7 @@ base::Result<std::vector<std::string>> find_account_names(CliContext& context,
   std::vector<std::string> names;
   for (const std::uint64_t id : ids) {
     const auto profile = std::ranges::find(response->profiles(), id, &v1::Profile::account_id);
-    if (profile != response->profiles().end()) {
+    if (profile != response->profiles().end() && !profile->gone()) {
       names.push_back(profile->name());
     }
   }

@@ -32,8 +32,8 @@ namespace parley::cli {
 [[nodiscard]] base::Result<std::uint64_t> find_conversation_id(CliContext& context, const std::string& name);
 
 // Returns the name that the user would type for `room`: the other members, as in "bob,cy", for a group, and
-// "#room" for any other room. A group also gets the "#room" form if a member's name cannot be found, because
-// an incomplete list would not identify the group. The result is not escaped.
+// "#room" for any other room. A group also gets the "#room" form if one of its accounts is deleted or cannot
+// be found, because a list of names would then not identify the group. The result is not escaped.
 [[nodiscard]] std::string typed_name_of(CliContext& context, const v1::Room& room);
 
 // Returns the name that the user would type for each of their conversations, by id. The name of a direct
