@@ -26,5 +26,5 @@ parley_test(chat_state_test
     checksum_vfs_test.cc cluster_records_test.cc insert_buffer_test.cc state_copy_test.cc state_hash_test.cc
     state_inspection_test.cc sqlite/wal_size_test.cc sqlite/wal_write_buffer_test.cc
     commands/plain_send_codec_test.cc sqlite/state_purge_test.cc commands/plain_import_codec_test.cc
-    search/search_index_test.cc search/search_words_test.cc
+    imports/import_commands_test.cc replay/replay_test.cc search/search_index_test.cc search/search_words_test.cc
   DEPENDS chat_test_harness)

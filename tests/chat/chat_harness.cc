@@ -7,12 +7,33 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <utility>
 
 #include "base/hex.h"
 #include "chat/model/change_journal.h"
+#include "tests/chat/replay/recorded_log.h"
 
 namespace parley::chat::testing {
+namespace {
+
+// If PARLEY_RECORD_LOGS names a folder, appends `entry` to a file there. The file's name consists of the
+// running test's name and the name of the harness's temporary folder, because a test can have several
+// harnesses.
+void record_if_requested(const Entry& entry, const std::filesystem::path& harness_folder) {
+  const char* const folder = std::getenv("PARLEY_RECORD_LOGS");
+  const auto* const test = ::testing::UnitTest::GetInstance()->current_test_info();
+  if (folder == nullptr || test == nullptr) {
+    return;
+  }
+  std::string name = test->name() + ("." + harness_folder.filename().string());
+  std::ranges::replace(name, '/', '.');
+  std::ofstream file(std::filesystem::path(folder) / name, std::ios::app);
+  write_recorded_entry(file, entry);
+  EXPECT_TRUE(file.flush()) << "cannot write to the folder " << folder;
+}
+
+}  // namespace
 
 std::string dump(const std::string& path, const std::vector<std::string>& excluded_tables) {
   const SQLite::Database db(path, SQLite::OPEN_READONLY);
@@ -120,6 +141,7 @@ StateResult<AppliedCommand> ChatHarness::try_apply(const Command& command) {
       },
       filled);
   log_.push_back({.timestamp = timestamp_, .command = encode(filled)});
+  record_if_requested(log_.back(), folder_.path());
   auto applied = machine_->apply(position(), timestamp_, log_.back().command);
   results_.push_back(applied ? applied->result : CommandResult());
   if (applied) {
@@ -140,6 +162,7 @@ CommandResult ChatHarness::apply(const Command& command) {
 CommandResult ChatHarness::apply_again(std::size_t entry) {
   const std::string bytes = log_[entry - 1].command;
   log_.push_back({.timestamp = timestamp_, .command = bytes});
+  record_if_requested(log_.back(), folder_.path());
   auto applied = machine_->apply(position(), timestamp_, bytes);
   if (!applied) {
     ADD_FAILURE() << applied.error().what;

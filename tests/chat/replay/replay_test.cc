@@ -1,0 +1,79 @@
+// Checks that old log entries still produce the same state, in every state format.
+//
+// The folder `logs` holds logs that were recorded from other tests. Each line of state_hashes.txt names a
+// log, a state format, and the expected state hash. To keep the state from rising above that format, the
+// replay turns every command of a newer format into a no-op.
+//
+// If a hash differs, nodes of different releases would diverge. Do not update the hash. Instead, restrict the
+// changed rule to a new state format, as CONTRIBUTING.md describes under "How a format changes".
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <fstream>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tests/chat/chat_harness.h"
+#include "tests/chat/replay/recorded_log.h"
+#include "tests/support/test_environment.h"
+
+namespace parley::chat::testing {
+namespace {
+
+struct ExpectedHash {
+  std::string log_name;
+  int max_format = 0;
+  std::uint64_t hash = 0;
+};
+
+std::filesystem::path replay_folder() { return parley::testing::repository_root() / "tests/chat/replay"; }
+
+std::vector<ExpectedHash> read_expected_hashes() {
+  std::ifstream file(replay_folder() / "state_hashes.txt");
+  std::vector<ExpectedHash> hashes;
+  for (ExpectedHash line; file >> line.log_name >> line.max_format >> line.hash;) {
+    hashes.push_back(line);
+  }
+  EXPECT_TRUE(file.eof()) << "cannot read line " << hashes.size() + 1 << " of state_hashes.txt";
+  return hashes;
+}
+
+std::vector<RecordedEntry> read_log_of(const ExpectedHash& expected) {
+  std::ifstream file(replay_folder() / "logs" / expected.log_name);
+  return read_recorded_log(file);
+}
+
+TEST(Replay, RecordedLogsProduceTheSameStateHashes) {
+  for (const ExpectedHash& expected : read_expected_hashes()) {
+    SCOPED_TRACE(expected.log_name + " in format " + std::to_string(expected.max_format));
+    ChatHarness harness;
+    StateMachine& machine = harness.machine();
+    for (const auto& [format, entry] : read_log_of(expected)) {
+      const Position position = machine.applied().next();
+      ASSERT_TRUE(format > expected.max_format
+                      ? machine.apply_no_op(position).has_value()
+                      : machine.apply(position, entry.timestamp, entry.command).has_value())
+          << "at position " << position.value();
+    }
+    EXPECT_EQ(machine.hash().value().value, expected.hash);
+  }
+}
+
+TEST(Replay, EveryCommandIsInARecordedLog) {
+  std::set<std::size_t> numbers;
+  for (const ExpectedHash& expected : read_expected_hashes()) {
+    for (const auto& [format, entry] : read_log_of(expected)) {
+      if (format <= expected.max_format) {
+        numbers.insert(decode_command(entry.command).value().index() + 1);
+      }
+    }
+  }
+  for (std::size_t number = 1; number <= kNewestCommand; ++number) {
+    EXPECT_TRUE(numbers.contains(number)) << "no replayed log contains command " << number;
+  }
+}
+
+}  // namespace
+}  // namespace parley::chat::testing
