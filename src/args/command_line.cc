@@ -167,6 +167,11 @@ class CommandLineParser {
     for (const CommandPath& path : suggestions_) {
       const bool is_here = path[path.size() - 2] == path_.back();
       names.push_back(is_here ? path.back()->name : full_command_name(path));
+      // The closest match for "unmute" is "mute", which alone would do the opposite.
+      if (word == "un" + path.back()->name &&
+          std::ranges::count(path.back()->options, std::string_view("--undo"), &Option::name) > 0) {
+        names.back() += " --undo";
+      }
     }
     record_error(ErrorKind::unknown_command,
                  "unknown command \"" + word + "\"" +
@@ -178,6 +183,15 @@ class CommandLineParser {
     return argument_index_ < arguments.size() && arguments[argument_index_].arity == Arity::text;
   }
   [[nodiscard]] bool text_has_begun() const { return text_is_next() && words_in_argument_ > 0; }
+
+  [[nodiscard]] std::string hint_for_unexpected(const std::string& word) const {
+    if (may_be_text_) {
+      return "; if they are part of the text, put -- before the text: " + usage_with_separator();
+    }
+    const std::string suggestion = did_you_mean(option_name_of(word), option_names());
+    return suggestion.empty() && !word.starts_with('-') ? "; if a value contains spaces, put it in quotes"
+                                                        : suggestion;
+  }
 
   void reject_word(const std::string& word) {
     result_.unexpected_words.push_back(word);
@@ -384,10 +398,7 @@ class CommandLineParser {
         words += " " + word;
       }
       record_error(ErrorKind::unexpected_words,
-                   "unexpected arguments:" + words +
-                       (may_be_text_ ? "; if they are part of the text, put -- before the text: " +
-                                           usage_with_separator()
-                                     : did_you_mean(option_name_of(surplus.front()), option_names())));
+                   "unexpected arguments:" + words + hint_for_unexpected(surplus.front()));
     }
     if (!command.subcommands.empty()) {
       record_error(ErrorKind::missing_required, "no command was given");

@@ -219,7 +219,7 @@ struct NodeCheck {
 std::vector<NodeCheck> node_checks(const Observer& observer) {
   return {{"nodes", check_readiness, "no node reports a problem"},
           {"disk", check_disk, "free space and speed are sufficient"},
-          {"files", check_files, "no node is missing any"},
+          {"files", check_files, "no node is missing an uploaded file"},
           {"clock", [observer](const NodeReport& node) { return check_clock(node, observer); },
            "within 5 s of " + observer.machine + "'s"},
           {"certificates", check_certificate,

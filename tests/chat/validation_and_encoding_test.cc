@@ -67,9 +67,9 @@ TEST(Limits, ErrorMessagesExplainWhatIsWrongWithTheText) {
   EXPECT_EQ(check_password("short", "new_password").error().message,
             "the new password must be 8 to 128 bytes long, not 5");
   EXPECT_EQ(check_name("max mustermann").error().message,
-            "\"max mustermann\" is not a name; a name has 1 to 32 of a-z 0-9 . _ -");
+            "\"max mustermann\" is not a name; a name has 1 to 32 characters from a-z 0-9 . _ -");
   EXPECT_EQ(check_name("", "recipient").error().message,
-            "the recipient is empty; a name has 1 to 32 of a-z 0-9 . _ -");
+            "the recipient is empty; a name has 1 to 32 characters from a-z 0-9 . _ -");
   EXPECT_LT(check_name(std::string(100'000, 'a')).error().message.size(), 100U)
       << "the error does not repeat the long name";
 }

@@ -79,7 +79,7 @@ void expect_all_refused(const std::vector<BadInput>& cases) {
 }
 
 TEST(CliInput, RejectsInvalidUtf8AndNamesTheFieldsRule) {
-  const std::string name = "1 to 32 of a-z 0-9 . _ -";
+  const std::string name = "1 to 32 characters from a-z 0-9 . _ -";
   const std::string password = "save it as UTF-8";
   expect_all_refused({
       {{"register", "b\xff", "--password-stdin"}, kGoodPassword, name},

@@ -170,6 +170,36 @@ class TeamCommands(unittest.TestCase):
         self.assertRegex(bob.run("rooms", "--joined"), f"(?m)^{cy.name},{ann.name} +3 members, group, 1 unread")
         self.assertEqual(bob.run("leave", f"{ann.name},{cy.name}"), f"left {cy.name},{ann.name}\n")
 
+    def test_the_listed_name_of_a_group_works_after_a_member_is_deleted(self):
+        ann, bob, cy = self.ann, self.bob, self.register("cy")
+        ann.run("group", bob.name, cy.name)
+        with_deleted_account = ann.send(f"{bob.name},{cy.name}", "first")
+        cy.run("delete-account", "--password-stdin")
+        cy.run("register", cy.name, "--password-stdin")
+        ann.run("group", bob.name, cy.name)
+        with_new_account = ann.send(f"{bob.name},{cy.name}", "second")
+        names = re.findall(r"(?m)^(.+?) +\d members, group", ann.run("rooms", "--joined"))
+        self.assertCountEqual([ann.ids("history", name) for name in names], [[with_deleted_account], [with_new_account]])
+
+    def test_everyday_mistakes_are_explained(self):
+        ann, bob, admin, room = self.ann, self.bob, self.admin, self.room
+        ann.run("group", bob.name, admin.name)
+        admin.run("admin", "bot", "create", "outsider")
+        for user, arguments, code, explanation in (
+                (ann, ("room", "unmute", room), 2, "did you mean mute --undo?"),
+                (ann, ("me", "--name", "Ann", "Smith"), 2, "put it in quotes"),
+                (ann, ("history", room[1:]), 1, f"write '{room}'"),
+                (ann, ("leave", f"{bob.name},nobody"), 1, "not in a group with exactly these users"),
+                (ann, ("room", "add", f"{bob.name},{admin.name}", bob.name), 1, "open another group"),
+                (admin, ("admin", "revoke", 999_999), 1, "no valid link has the id 999999"),
+                (admin, ("admin", "bot", "create", "b" * 30), 1, '"-bot" counts too'),
+                (admin, ("admin", "bot", "remove-room", "outsider", room), 0, "was not a member"),
+                (admin, ("admin", "retention", "default", "--room", room), 0, "follows the chat's period"),
+                (admin, ("admin", "erase", bob.name, "--account-id", 1, "--keep-messages", "--yes"), 1, "the same account"),
+                (admin, ("admin", "disable", bob.name), 0, f"make-member {bob.name}")):
+            with self.subTest(arguments):
+                self.assertIn(explanation, user.run(*arguments, code=code) + user.errors)
+
     def test_history_starts_at_a_date_and_previews_a_room(self):
         ann, bob, room = self.ann, self.bob, self.room
         with tempfile.NamedTemporaryFile("w") as notes:

@@ -142,7 +142,8 @@ TEST(CliText, ValidatesNameBeforePromptingForPassword) {
   for (const char* const command : {"register", "login"}) {
     const auto result = CliRunner("127.0.0.1:1").run({command, "max mustermann"});
     EXPECT_EQ(result.exit_code, 1);
-    EXPECT_EQ(result.err, "parley: \"max mustermann\" is not a valid name; use 1 to 32 of a-z 0-9 . _ -\n");
+    EXPECT_EQ(result.err,
+              "parley: \"max mustermann\" is not a valid name; use 1 to 32 characters from a-z 0-9 . _ -\n");
   }
 }
 

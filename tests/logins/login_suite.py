@@ -150,6 +150,7 @@ class SecondFactors(LoginTest):
         self.assert_refused("1,024 bytes", "LoginService/AddSecondFactor", self.ann, enrollment=offer["enrollment"],
                             passkey={"origin": "https:/" + "a" * 1017})
 
+        self.assertIn("delete the new entry from the app", self.log_in_with_code("bob", "12345", code=1))
         process, secret = self.start_cli("login", "bob", stdin=PASSWORD + "\n", until=r"use key (\w+)\n")
         self.assertEqual(len(re.findall(RECOVERY_CODE, self.finish_cli(process, self.totp(secret) + "\n"))), 10)
         self.assertEqual(len(self.call("AccountService/ListSessions", self.ann)["sessions"]), 1, "the replaced session")

@@ -240,8 +240,8 @@ TEST_F(CliSuite, BadInputIsRefusedWithMessageNamingTheLimit) {
   expect_refused(anonymous.run({"register", "a b", "--password-stdin"}, kPassword), "a-z");
   for (const char* const name : {"a\x1b[2J", "a\nb", "a\x7f", "a\xc2\x9b", "a\xe2\x80\xae", "b\xff"}) {
     const auto result = anonymous.run({"register", name, "--password-stdin"}, kPassword);
-    expect_refused(result, "1 to 32 of a-z 0-9 . _ -");
-    expect_refused(ann_.run({"send", name, "hello"}), "1 to 32 of a-z 0-9 . _ -");
+    expect_refused(result, "1 to 32 characters from a-z 0-9 . _ -");
+    expect_refused(ann_.run({"send", name, "hello"}), "1 to 32 characters from a-z 0-9 . _ -");
     EXPECT_THAT(lines_of(result.err), SizeIs(1)) << "the input cannot add a line break";
   }
   expect_refused(anonymous.run({"register", "carl", "--password-stdin"}, "short\n"), "8 to 128 bytes");

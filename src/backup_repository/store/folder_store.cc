@@ -37,7 +37,8 @@ std::unexpected<Error> error_with_remedy(int code, std::string message) {
   if (code == EROFS) {
     message += "; under systemd, add the folder to the service's ReadWritePaths= (systemctl edit parleyd)";
   } else if (code == EACCES) {
-    message += "; the backup folder must belong to the user that parleyd runs as";
+    message +=
+        "; the user that runs parleyd must own the backup folder, and be able to enter its parent folders";
   }
   return fail(std::move(message));
 }

@@ -54,7 +54,8 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
      "You cannot do this to your own account. Ask another admin."},
     {Verdict::too_many_links, Code::failed_precondition, "TOO_MANY_LINKS", "",
      "The limit of 200 active links has been reached. Revoke a link first."},
-    {Verdict::no_such_room, Code::not_found, "ROOM_NOT_FOUND", "room_id", "Room does not exist."},
+    {Verdict::no_such_room, Code::not_found, "ROOM_NOT_FOUND", "room_id",
+     "Room does not exist. Check its name. A private room is visible only to its members."},
     {Verdict::room_name_taken, Code::already_exists, "ROOM_NAME_TAKEN", "name",
      "A room with this name already exists."},
     {Verdict::not_in_room, Code::permission_denied, "NOT_IN_ROOM", "",
@@ -130,8 +131,8 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
     {Verdict::no_such_hook, Code::not_found, "HOOK_NOT_FOUND", "",
      "This hook was not found. It may have been deleted, or its token may have been replaced."},
     {Verdict::not_for_bots, Code::permission_denied, "NOT_FOR_BOTS", "",
-     "This is possible only for a person, not for a bot. An admin manages a bot's rooms, tokens and "
-     "description."},
+     "This is possible only for a person, not for a bot. An admin can change or delete a bot under Manage, "
+     "or with parley admin bot."},
     {Verdict::command_taken, Code::already_exists, "COMMAND_TAKEN", "command",
      "A slash command with this name already exists. Choose another name, or delete that command first."},
     {Verdict::idempotency_key_reused, Code::invalid_argument, "IDEMPOTENCY_KEY_REUSED", "idempotency_key",
@@ -158,7 +159,8 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
     {Verdict::too_many_bot_rooms, Code::failed_precondition, "TOO_MANY_MEMBERS", "",
      "A bot can be in at most 100 rooms. Remove this bot from a room first, or create another bot."},
     {Verdict::bot_added_as_person, Code::permission_denied, "NOT_FOR_BOTS", "account_ids",
-     "One of these accounts is a bot. An admin must add this room to the bot's rooms instead."},
+     "One of these accounts is a bot. An admin can add a bot to a room under Manage, or with parley admin "
+     "bot add-room."},
     {Verdict::bot_may_not_start_conversation, Code::permission_denied, "NOT_FOR_BOTS", "recipient",
      "This bot may not start direct conversations. The recipient must write to the bot first, or an admin "
      "must allow the bot to start conversations."},

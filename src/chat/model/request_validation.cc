@@ -34,7 +34,6 @@ std::string field_in_words(std::string_view field) {
 }  // namespace
 
 base::Result<std::string> check_name(std::string_view text, std::string_view field) {
-  constexpr std::string_view kRule = "1 to 32 of a-z 0-9 . _ -";
   std::string folded = fold_name(text);
   if (!is_valid_name(folded)) {
     // The error quotes the text only if it is short, so that a response never echoes arbitrarily large input.
@@ -42,8 +41,8 @@ base::Result<std::string> check_name(std::string_view text, std::string_view fie
                                 : text.size() > base::kMaxNameBytes
                                     ? field_in_words(field) + " is too long"
                                     : "\"" + std::string(text) + "\" is not a name";
-    return std::unexpected(invalid_field("INVALID_NAME", field, std::string(kRule),
-                                         problem + "; a name has " + std::string(kRule)));
+    return std::unexpected(invalid_field("INVALID_NAME", field, "1 to 32 of a-z 0-9 . _ -",
+                                         problem + "; a name has 1 to 32 characters from a-z 0-9 . _ -"));
   }
   return folded;
 }

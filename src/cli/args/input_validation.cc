@@ -85,15 +85,16 @@ base::Result<std::string> body_from_arguments(const std::vector<std::string>& wo
 
 base::Result<void> check_name(std::string_view name) {
   const std::string limit = fmt::format("1 to {} of a-z 0-9 . _ -", base::kMaxNameBytes);
+  const std::string advice = fmt::format("use 1 to {} characters from a-z 0-9 . _ -", base::kMaxNameBytes);
   if (name.empty()) {
-    return invalid_input("INVALID_NAME", "name", limit, "the name is empty; use " + limit);
+    return invalid_input("INVALID_NAME", "name", limit, "the name is empty; " + advice);
   }
   if (name.size() > base::kMaxNameBytes) {
-    return invalid_input("INVALID_NAME", "name", limit, "the name is too long; use " + limit);
+    return invalid_input("INVALID_NAME", "name", limit, "the name is too long; " + advice);
   }
   if (!std::ranges::all_of(name, base::is_account_name_character)) {
     return invalid_input("INVALID_NAME", "name", limit,
-                         fmt::format("\"{}\" is not a valid name; use {}", name, limit));
+                         fmt::format("\"{}\" is not a valid name; {}", name, advice));
   }
   return {};
 }

@@ -13,6 +13,7 @@
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
+#include "cli/context/find_refusal.h"
 #include "cli/context/rpc_helper.h"
 
 namespace parley::cli {
@@ -132,7 +133,13 @@ ExitCode revoke_link(RpcHelper& rpc, const AdminArgs& args) {
   v1::RevokeLinkRequest request;
   request.set_link_id(args.link_id);
   request.set_request_id(args.request_id);
-  return rpc.write<v1::RevokeLinkResponse>(request, fmt::format("revoked link {}", args.link_id));
+  auto outcome = rpc.write_silently<v1::RevokeLinkResponse>(request);
+  if (base::Error* const error = find_refusal(outcome, "LINK_NOT_FOUND")) {
+    error->message = fmt::format("no valid link has the id {}; see parley admin links", args.link_id);
+  }
+  return rpc.context().finish_write(outcome, [&args](const v1::RevokeLinkResponse&) {
+    print_line(fmt::format("revoked link {}", args.link_id));
+  });
 }
 
 ExitCode list_people(RpcHelper& rpc, const AdminArgs& args) {
@@ -376,14 +383,14 @@ struct StandingCommand {
   const char* name;
   v1::Standing standing;
   const char* help;
-  const char* success_text;  // Printed after the account's name on success.
+  const char* success_text;  // A format string, in which {0} is the account's name.
 };
 constexpr auto kStandingCommands = std::to_array<StandingCommand>(
-    {{"make-admin", v1::STANDING_ADMIN, "Make an account an admin", " is an admin"},
+    {{"make-admin", v1::STANDING_ADMIN, "Make an account an admin", "{0} is an admin"},
      {"make-member", v1::STANDING_MEMBER, "Enable a disabled account, or remove an account's admin rights",
-      " is an ordinary member"},
+      "{0} is an ordinary member"},
      {"disable", v1::STANDING_DISABLED, "Disable an account and end its sessions; its messages are kept",
-      " is disabled; to undo this, run parley admin make-member"}});
+      "{0} is disabled; to undo this, run parley admin make-member {0}"}});
 
 void add_account_admin_commands(Command& admin, const AdminArgsPtr& args) {
   Command& people = add_command(admin, "people", "List accounts with their status: admin, member or disabled",
@@ -404,7 +411,8 @@ void add_account_admin_commands(Command& admin, const AdminArgsPtr& args) {
                   request.set_name(command_args.name);
                   request.set_standing(entry.standing);
                   request.set_request_id(command_args.request_id);
-                  return rpc.write<v1::SetStandingResponse>(request, command_args.name + entry.success_text);
+                  return rpc.write<v1::SetStandingResponse>(
+                      request, fmt::format(fmt::runtime(entry.success_text), command_args.name));
                 }));
   }
 

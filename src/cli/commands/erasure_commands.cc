@@ -83,7 +83,9 @@ ExitCode erase_person(RpcHelper& rpc, const ErasureArgs& args) {
   if (auto* const refused = std::get_if<client::Refused>(&outcome);
       refused != nullptr && refused->error.code == base::Code::not_found) {
     refused->error.message +=
-        " For a deleted account, add --account-id with the id from parley admin deleted-accounts.";
+        args.account_id != 0
+            ? " The name and --account-id must belong to the same account; see parley admin deleted-accounts."
+            : " For a deleted account, add --account-id with the id from parley admin deleted-accounts.";
   }
   return rpc.context().finish_write(outcome, [&args](const v1::EraseAccountResponse&) {
     print_line(args.name + " is being erased; parley admin deleted-accounts shows the progress");
@@ -180,8 +182,10 @@ ExitCode show_or_set_retention(RpcHelper& rpc, const ErasureArgs& args) {
       "erases all messages in {} that are more than {} old{}", title, base::count_with_noun(days, "day"),
       request.room_id() == 0 ? ", except in rooms with their own period" : "");
   const ExitCode code = days == 0 ? ExitCode::done : confirm_erasure(rpc.context(), args, effect);
-  return code == ExitCode::done ? rpc.write<v1::SetRetentionResponse>(request, retention_line(title, days))
-                                : code;
+  const std::string success_text =
+      args.follows_chat ? title + " now follows the chat's period; " + retention_line("the chat", days)
+                        : retention_line(title, days);
+  return code == ExitCode::done ? rpc.write<v1::SetRetentionResponse>(request, success_text) : code;
 }
 
 ParseStatus parse_retention_period(ErasureArgs& args, const std::string& value) {

@@ -18,6 +18,7 @@
 #include "cli/chat/missed_mentions.h"
 #include "cli/commands/program.h"
 #include "cli/context/conversation_lookup.h"
+#include "cli/context/find_refusal.h"
 #include "cli/context/rpc_helper.h"
 #include "cli/files/uploads.h"
 #include "cli/terminal/message_format.h"
@@ -75,15 +76,13 @@ ExitCode send_request(CliContext& context, const SendOptions& options,
   call.previously_unknown = !options.request_id.empty();
   auto outcome = context.client().send_message(request, call);
   progress.end();
-  if (auto* const refused = std::get_if<client::Refused>(&outcome);
-      refused != nullptr && refused->error.reason == "REQUEST_ID_REUSED") {
-    refused->error.message =
+  if (base::Error* const error = find_refusal(outcome, "REQUEST_ID_REUSED")) {
+    error->message =
         "this request id was already used for a different message; to send this one as a new message, omit "
         "--request-id";
   }
-  if (auto* const refused = std::get_if<client::Refused>(&outcome);
-      refused != nullptr && refused->error.reason == "RECIPIENT_NOT_FOUND") {
-    refused->error.message += room_name_hint(context, options.recipient);
+  if (base::Error* const error = find_refusal(outcome, "RECIPIENT_NOT_FOUND")) {
+    error->message += room_name_hint(context, options.recipient);
   }
   const ExitCode code = context.finish_write(outcome, [&](const v1::SendMessageResponse& response) {
     print_line(fmt::format(
@@ -279,6 +278,13 @@ std::vector<std::string> format_page(const v1::ListMessagesResponse& page, const
   return lines;
 }
 
+ExitCode report_list_error(CliContext& context, const ListOptions& options, base::Error error) {
+  if (options.peer && error.reason == "ACCOUNT_NOT_FOUND") {
+    error.message += room_name_hint(context, *options.peer);
+  }
+  return context.fail(error);
+}
+
 // Implements `inbox` and `history`. Messages that are fetched newest first are reversed for printing, unless
 // --newest-first was given.
 ExitCode list_messages(CliContext& context, const ListOptions& options) {
@@ -302,7 +308,7 @@ ExitCode list_messages(CliContext& context, const ListOptions& options) {
     const auto page = context.client().list_messages(request, call);
     if (!page) {
       progress.end();
-      return context.fail(page.error());
+      return report_list_error(context, options, page.error());
     }
     const AccountNames names =
         context.json() ? AccountNames() : joined_account_names(context.client(), *page, call);

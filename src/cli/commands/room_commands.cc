@@ -10,6 +10,7 @@
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/context/conversation_lookup.h"
+#include "cli/context/find_refusal.h"
 #include "cli/context/rpc_helper.h"
 #include "cli/files/uploads.h"
 #include "cli/terminal/message_format.h"
@@ -93,8 +94,12 @@ ExitCode write_in_room(RpcHelper& rpc, const RoomArgs& args, auto request, const
   }
   request.set_room_id(room->id());
   request.set_request_id(args.request_id);
-  return rpc.write<Response>(request,
-                             success_text + " " + base::escape_line(typed_name_of(rpc.context(), *room)));
+  const std::string name = base::escape_line(typed_name_of(rpc.context(), *room));
+  auto outcome = rpc.write_silently<Response>(request);
+  if (base::Error* const error = find_refusal(outcome, "NOT_OWNER"); error != nullptr && room->group()) {
+    error->message = "a group's members and settings cannot be changed; open another group, or create a room";
+  }
+  return rpc.context().finish_write(outcome, [&](const Response&) { print_line(success_text + " " + name); });
 }
 
 using RoomCommand = std::function<ExitCode(RpcHelper&, const RoomArgs&)>;

@@ -69,9 +69,9 @@ base::Result<void> ask_missing(const CliContext& context, const SetupArgs& args,
   if (!request.chat && !request.join && !setup::chat_address_of(machine.settings) &&
       !ask_operator(context, "The domain at which users will open the chat, such as chat.example.org: ",
                     accept_domain)) {
-    return std::unexpected(
-        usage_error("name the chat's domain with --domain, such as --domain chat.example.org, "
-                    "or paste the line from `parley cluster invite` to join a cluster"));
+    return std::unexpected(usage_error(
+        std::string("name the chat's domain with --domain, such as --domain chat.example.org") +
+        (request.restore ? "" : ", or paste the line from `parley cluster invite` to join a cluster")));
   }
   const auto accept_purpose = [&request](const std::string& answer) -> ParseStatus {
     request.restore->is_real = answer == "real";

@@ -27,8 +27,8 @@ ExitCode report_connect_error(const CliContext& context, const std::string& fold
     case ENOENT:
     case ENOTDIR:
       return context.fail_usage(
-          fmt::format("no node is running with its data in {}; run this command on a node's machine, and "
-                      "specify the node's data folder with --data{}",
+          fmt::format("no node is running with its data in {}; start the node, or run this command on a "
+                      "node's machine and specify that node's data folder with --data{}",
                       folder, installed_folder_hint(folder)));
     case ECONNREFUSED:
       return context.fail(base::refused(base::Code::unavailable, "NO_NODE",

@@ -25,7 +25,8 @@ std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, 
   if (!base::is_utf8(name)) {
     return std::unexpected(context_.fail_usage("the room's name is not UTF-8"));
   }
-  if (!admin_ && is_group_name(name)) {
+  const bool may_be_group = !admin_ && is_group_name(name);
+  if (may_be_group) {
     const auto group = find_group(context_, name, stale);
     if (group) {
       return *group;
@@ -38,7 +39,8 @@ std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, 
   v1::GetRoomRequest request;
   request.set_name(name);
   request.set_stale(stale);
-  const auto response = read<v1::GetRoomResponse>(request);
+  const auto response = read<v1::GetRoomResponse>(
+      request, may_be_group ? "You are not in a group with exactly these users. " : "");
   if (!response) {
     return std::unexpected(response.error());
   }

@@ -105,10 +105,16 @@ StepResult<v1::AddSecondFactorResponse> set_up_authenticator_app(CliContext& con
   v1::AddSecondFactorRequest request;
   request.set_ticket(ticket);
   request.set_enrollment(offer->enrollment());
-  return send_with_code<v1::AddSecondFactorResponse>(
+  auto added = send_with_code<v1::AddSecondFactorResponse>(
       context, request,
       ticket.empty() ? "Code from the app (hidden): "
                      : "This chat requires a second factor. Code from the app (hidden): ");
+  if (!added && added.error() == ExitCode::refused && !context.json()) {
+    print_diagnostic(
+        "the authenticator app was not set up; delete the new entry from the app, because the next attempt "
+        "uses another key");
+  }
+  return added;
 }
 
 StepResult<v1::NewSession> complete_pending_login(CliContext& context, const v1::PendingLogin& pending) {

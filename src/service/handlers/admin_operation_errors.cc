@@ -108,7 +108,7 @@ ErrorTemplate template_for_transfer(AdminRefusal refusal) {
     case AdminRefusal::not_a_voter:
       return {Code::failed_precondition, "NOT_A_VOTER",
               "Node {0} is not a voter, so it cannot lead. It becomes a voter automatically once it has "
-              "caught up."};
+              "caught up and the cluster has at least three nodes."};
     case AdminRefusal::behind:
       return {Code::unavailable, "BEHIND", "Node {0} has not caught up yet. Try again in a moment."};
     case AdminRefusal::not_eligible:

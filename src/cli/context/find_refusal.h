@@ -1,0 +1,19 @@
+// Lets a command reword an error. A node's messages are written for all clients, so they cannot refer to what
+// the user typed.
+#pragma once
+
+#include <string_view>
+#include <variant>
+
+#include "client/write_outcome.h"
+
+namespace parley::cli {
+
+// Returns the error within `outcome` if the write was refused for `reason`, and null otherwise.
+template <class Response>
+[[nodiscard]] base::Error* find_refusal(client::WriteOutcome<Response>& outcome, std::string_view reason) {
+  auto* const refused = std::get_if<client::Refused>(&outcome);
+  return refused != nullptr && refused->error.reason == reason ? &refused->error : nullptr;
+}
+
+}  // namespace parley::cli
