@@ -167,7 +167,7 @@ class CommandLineParser {
     for (const CommandPath& path : suggestions_) {
       const bool is_here = path[path.size() - 2] == path_.back();
       names.push_back(is_here ? path.back()->name : full_command_name(path));
-      // The closest match for "unmute" is "mute", which alone would do the opposite.
+      // For "unmute", suggest "mute --undo". Plain "mute" would do the opposite of what the user wants.
       if (word == "un" + path.back()->name &&
           std::ranges::count(path.back()->options, std::string_view("--undo"), &Option::name) > 0) {
         names.back() += " --undo";

@@ -22,8 +22,8 @@ constexpr std::string_view kManifestFolder = "backups/";
 // date and time of the backup.
 constexpr std::string_view kBackupNamePattern = "0000-00-00-000000-00000000";
 
-// Several chats can share a repository. Returns the line in the full-check marker which records that the
-// blobs of the chat identified by `origin` have been checked.
+// Returns the line that records, in the full-check marker, that the blobs of the chat `origin` were checked.
+// Each chat has its own line, because several chats can share a repository.
 std::string checked_line(const base::ClusterId& origin) {
   return "checked " + base::to_string(origin) + "\n";
 }

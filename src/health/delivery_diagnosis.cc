@@ -94,13 +94,13 @@ std::vector<Finding> diagnose_delivery(const DeliveryState& state, std::int64_t 
   }
   // In the next two cases nothing is sent, so report the cause instead of its effects.
   if (state.keys == DeliveryState::Keys::unreadable) {
-    return {{shared_delivery_subject(state), Health::wrong,
-             "this cluster cannot decrypt its keys for push and webhooks, so it sends no pushes and calls no "
-             "hooks",
-             "put back the TLS folder or the backup key that was in use when the backup was made, and "
-             "restart the nodes; if both are lost, run parley cluster confirm-restore to create new keys; "
-             "after that, the secrets of outgoing hooks, authenticator apps and single sign-on must be set "
-             "up again"}};
+    return {
+        {shared_delivery_subject(state), Health::wrong,
+         "this cluster cannot decrypt its keys for push and webhooks, so it sends no pushes and calls no "
+         "hooks",
+         "put back the TLS folder or the backup key that was in use when the restored backup was made, and "
+         "restart the nodes; if both are lost, run parley cluster confirm-restore to create new keys; after "
+         "that, the secrets of outgoing hooks, authenticator apps and single sign-on must be set up again"}};
   }
   if (state.is_rehearsal) {
     return {

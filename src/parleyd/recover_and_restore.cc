@@ -23,9 +23,9 @@ namespace {
 
 constexpr const char* kConfirmationAdvice =
     "The new cluster counts as a rehearsal, so it makes no scheduled backups, and contacts no service "
-    "except to read from a file store. If it replaces the old cluster, run parley cluster confirm-restore "
-    "after starting it. Run parley cluster doctor before that, because confirm-restore replaces the keys for "
-    "push, webhooks and logins if the cluster cannot decrypt them.\n";
+    "except to read from a file store. If it replaces the old cluster, start it, check it with parley "
+    "cluster doctor, and then run parley cluster confirm-restore. If the cluster cannot decrypt its keys for "
+    "push, webhooks and logins, confirm-restore replaces them.\n";
 
 void print_recovery_summary(const Options& options, const node::RecoverySummary& survival) {
   std::vector<std::uint32_t> nodes;

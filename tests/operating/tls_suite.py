@@ -113,7 +113,7 @@ class Tls(ProgramTest):
         cluster.tls = tls
         register(cluster)  # The name is still free, so none of the rejected calls took effect.
         cluster.stop()
-        self.assertEqual(cluster.log_file(1).read_text().count("could not establish TLS"), 1)
+        self.assertEqual(cluster.log_file(1).read_text().count("a connection from"), 1)
 
     def test_a_browser_is_redirected_to_https_and_programs_are_refused(self) -> None:
         cluster = self.cluster(1, tls=True)

@@ -4,9 +4,7 @@
 // Each example gives a user's settings for a conversation. A test applies those settings, sends one message
 // of each of the following kinds in this order, and checks which of them notify the user:
 // - "plain": an ordinary message.
-// - "mention" and "@all": a mention of the user's name, and a mention of everybody. Only rooms and groups
-// have
-//   these.
+// - "mention" and "@all": a mention of the user's name, and of everybody. Only rooms and groups have these.
 // - "quote": a message that quotes one of the user's messages.
 // - "own thread": a thread-only reply to the user's message. The user follows that thread automatically.
 // - "other thread": a thread-only reply to another account's message.

@@ -131,7 +131,7 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
     {Verdict::no_such_hook, Code::not_found, "HOOK_NOT_FOUND", "",
      "This hook was not found. It may have been deleted, or its token may have been replaced."},
     {Verdict::not_for_bots, Code::permission_denied, "NOT_FOR_BOTS", "",
-     "This is possible only for a person, not for a bot. An admin can change or delete a bot under Manage, "
+     "This is possible only for a person, not for a bot. An admin can change or delete a bot in the web app, "
      "or with parley admin bot."},
     {Verdict::command_taken, Code::already_exists, "COMMAND_TAKEN", "command",
      "A slash command with this name already exists. Choose another name, or delete that command first."},
@@ -159,7 +159,7 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
     {Verdict::too_many_bot_rooms, Code::failed_precondition, "TOO_MANY_MEMBERS", "",
      "A bot can be in at most 100 rooms. Remove this bot from a room first, or create another bot."},
     {Verdict::bot_added_as_person, Code::permission_denied, "NOT_FOR_BOTS", "account_ids",
-     "One of these accounts is a bot. An admin can add a bot to a room under Manage, or with parley admin "
+     "One of these accounts is a bot. An admin can add a bot to a room in the web app, or with parley admin "
      "bot add-room."},
     {Verdict::bot_may_not_start_conversation, Code::permission_denied, "NOT_FOR_BOTS", "recipient",
      "This bot may not start direct conversations. The recipient must write to the bot first, or an admin "

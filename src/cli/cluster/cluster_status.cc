@@ -106,7 +106,7 @@ std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
   const int may_fail = std::max(0, reachable_voters - (voters / 2 + 1));
   const std::string tolerance = may_fail == 0
                                     ? "the chat needs every working voter"
-                                    : fmt::format("the chat survives the loss of {} of them", may_fail);
+                                    : fmt::format("the chat survives the loss of {} of the voters", may_fail);
   return fmt::format("voters: {} of {} nodes, and {}; not voting until {}: node{} {}", voters,
                      status.nodes_size(), tolerance,
                      status.nodes_size() == 2 ? "a third node joins" : "connected and caught up",

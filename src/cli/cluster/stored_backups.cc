@@ -34,7 +34,7 @@ ExitCode fail_with_repository_error(const CliContext& context, const backup_repo
       return context.fail(
           base::refused(base::Code::permission_denied, "WRONG_BACKUP_KEY",
                         error.message + " (this command takes the key from --backup-key-file, or else from "
-                                        "the settings file that --config names)"));
+                                        "the settings file, which you can name with --config)"));
     default:
       return context.fail(
           base::refused(base::Code::failed_precondition, "BACKUP_STORE_FAILED", error.message));

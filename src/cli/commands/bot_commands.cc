@@ -155,11 +155,13 @@ ExitCode remove_bot_from_room(RpcHelper& rpc, const BotArgs& args, const v1::Bot
   request.set_room_id(*room_id);
   request.set_remove(true);
   request.set_request_id(args.request_id);
-  const bool was_member = std::ranges::count(bot.rooms(), *room_id, &v1::BotRoom::id) > 0;
+  // With --request-id, an earlier attempt may already have removed the bot.
+  const bool may_have_been_member =
+      !args.request_id.empty() || std::ranges::count(bot.rooms(), *room_id, &v1::BotRoom::id) > 0;
   return rpc.write<v1::SetBotRoomResponse>(
       request, base::escape_line(bot.name()) +
-                   (was_member ? " is no longer a member of that room"
-                               : " was not a member of that room; see parley admin bot list"));
+                   (may_have_been_member ? " is no longer a member of that room"
+                                         : " was not a member of that room; see parley admin bot list"));
 }
 
 using BotAction = ExitCode (*)(RpcHelper&, const BotArgs&, const v1::Bot&);

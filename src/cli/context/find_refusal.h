@@ -1,5 +1,5 @@
-// Lets a command reword an error. A node's messages are written for all clients, so they cannot refer to what
-// the user typed.
+// Lets a command reword an error. A node's messages are written for all clients, so they do not refer to the
+// command's arguments or options.
 #pragma once
 
 #include <string_view>

@@ -40,7 +40,10 @@ std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, 
   request.set_name(name);
   request.set_stale(stale);
   const auto response = read<v1::GetRoomResponse>(
-      request, may_be_group ? "You are not in a group with exactly these users. " : "");
+      request,
+      may_be_group
+          ? "You are not in a group with exactly these users. Looking for a room with that name also failed: "
+          : "");
   if (!response) {
     return std::unexpected(response.error());
   }

@@ -126,7 +126,7 @@ void TlsAcceptor::log_rejection(const std::string& host, std::string_view reason
   }
   next_log_at_ = now + std::chrono::minutes(1);
   const std::size_t suppressed = std::exchange(suppressed_lines_, 0);
-  spdlog::warn("could not establish TLS with {}: {}{}", host, reason,
+  spdlog::warn("a connection from {} failed: {}{}", host, reason,
                suppressed > 0 ? fmt::format(" ({} similar messages suppressed)", suppressed) : "");
 }
 

@@ -21,8 +21,8 @@ namespace {
 base::Result<std::string> check_bot_name(std::string_view typed) {
   auto name = chat::check_name(base::trimmed(typed));
   if (!name) {
-    if (typed.size() > base::kMaxNameBytes) {
-      name.error().message += ", and a bot's ending \"-bot\" counts too";
+    if (base::trimmed(typed).size() > base::kMaxNameBytes) {
+      name.error().message += " (a bot's ending \"-bot\" counts too)";
     }
     return name;
   }

@@ -88,7 +88,7 @@ class Cluster(ManualTest):
         self.restore_scheduled_backup()
         self.assertEqual(self.inbox(self.laptop), acknowledged)
         print(f"{len(acknowledged)} messages, each once and in order")
-        self.assertIn("/var/lib/parley is kept", self.nodes.pop(3).sh("apt-get purge -y parley"))
+        self.assertIn("/var/lib/parley was kept", self.nodes.pop(3).sh("apt-get purge -y parley"))
         self.assertEqual(self.steps_run, set(self.steps))
 
     def invite(self, member: Machine) -> str:

@@ -401,7 +401,8 @@ TEST_F(FileMove, CheckFindsMissingAndTruncatedObjects) {
 }
 
 // A simulated cluster whose files are in the store, with a leader and a clock that the test advances. Copying
-// it stands for copying the data folders: from then on, the original and the copy have separate histories.
+// this object simulates copying the data folders: from then on, the original and the copy have separate
+// histories.
 class History : public FileWorkload {
  public:
   explicit History(std::uint64_t seed = 1) : FileWorkload(seed) {
