@@ -38,6 +38,7 @@ Faults on real processes
 
 Operations
   upgrade [VERSION|COMMIT]  upgrade node by node under load (default: from the last release in docs/releases.md)
+  replay                    check that the earlier releases compute the state hashes that tests/chat/replay expects
   backup [N]                back up N messages under load, and restore them (default 1,000,000)
   s3 [MB]                   make, damage and restore scheduled backups of MB of files on SeaweedFS (default 5,000)
   file_store [N]            move N files to SeaweedFS and back while nodes are killed (default 10,000)
@@ -194,14 +195,18 @@ release_commit() {
   git rev-parse -q --verify --short "${listed:-${1##*+g}}^{commit}" ||
     die "unknown release or commit '${listed:-$1}'; see docs/releases.md"
 }
+# unpack_release COMMIT: extracts the source code of an older release into build/released/COMMIT.
+unpack_release() {
+  require_packages old_releases
+  mkdir -p "build/released/$1"
+  git archive "$1" | tar -x -C "build/released/$1"
+}
 # build_release COMMIT: builds the parleyd of an older release in build/released/COMMIT, unless it is there already.
 build_release() {
   local folder=$REPO_ROOT/build/released/$1
   if [[ ! -x $folder/build/release/parleyd ]]; then
-    require_packages old_releases
     heading "building the release $1"
-    mkdir -p "$folder"
-    git archive "$1" | tar -x -C "$folder"
+    unpack_release "$1"
     (cd "$folder" && cmake --preset release >/dev/null && ninja -C build/release -j "$CPU_COUNT" parleyd)
   fi
 }
@@ -212,6 +217,47 @@ soak_upgrade() {
   build_release "$commit"
   PARLEY_RELEASED=$REPO_ROOT/build/released/$commit/build/release/parleyd run_cxx_soak upgrade 1
 }
+
+# Prints the commit and the state format of each earlier release in docs/releases.md. The releases with state format 1
+# are left out, because they compute no state hash.
+releases_with_state_hashes() {
+  awk -F ' *[|] *' '$5 ~ /^[0-9]+$/ && $5 > 1 && $3 != "every later commit" { sub(/.* /, "", $3); print $3, $5 }' \
+    docs/releases.md
+}
+# build_replay_program COMMIT: compiles replay_log.cc against the state machine of an older release, without
+# optimization. Every release builds each folder in src/ that has a CMakeLists.txt.
+build_replay_program() (
+  unpack_release "$1"
+  cd "build/released/$1" || exit
+  mkdir -p src/replay
+  echo "parley_program(replay_log SOURCES \"$REPO_ROOT/tests/chat/replay/replay_log.cc\" DEPENDS parley_chat)" \
+    >src/replay/CMakeLists.txt
+  cmake --preset release -B build/replay -DCMAKE_CXX_FLAGS_PARLEY=-O0 -DBUILD_TESTING=OFF >/dev/null
+  ninja -C build/replay -j "$CPU_COUNT" replay_log
+)
+# Replays the recorded logs with each earlier release, in every state format that the release knows.
+soak_replay() {
+  local commit newest_format log format expected actual folder passed=0 failed=0
+  while read -r -u 3 commit newest_format; do
+    heading "replaying the recorded logs with the release $commit, up to state format $newest_format"
+    build_replay_program "$commit"
+    folder=build/released/$commit/build/replay
+    while read -r log format expected; do
+      ((format <= newest_format)) || continue
+      rm -f "$folder"/state.db*
+      actual=$("$folder/replay_log" "tests/chat/replay/logs/$log" "$format" "$folder/state.db") || actual=none
+      if [[ $actual == "$expected" ]]; then
+        ((++passed))
+      else
+        ((++failed))
+        echo "FAILED: $commit replays $log in format $format to the hash $actual, but $expected is expected"
+      fi
+    done <tests/chat/replay/state_hashes.txt
+  done 3< <(releases_with_state_hashes)
+  echo "$passed passed, $failed failed"
+  ((passed > 0 && failed == 0))
+}
+
 soak_backup() { run_python_soak backup "${1:-1000000}"; }
 # Sets PARLEY_WEED to the program of SeaweedFS, an S3 server. Debian 12 has no package of SeaweedFS, so the program
 # is taken from the PATH or installed from conda-forge.

@@ -28,3 +28,8 @@ parley_test(chat_state_test
     commands/plain_send_codec_test.cc sqlite/state_purge_test.cc commands/plain_import_codec_test.cc
     imports/import_commands_test.cc replay/replay_test.cc search/search_index_test.cc search/search_words_test.cc
   DEPENDS chat_test_harness)
+
+# `./dev soak replay` builds this program against earlier releases. Its target here exists so that clang-tidy can check
+# the file.
+add_executable(replay_log EXCLUDE_FROM_ALL replay/replay_log.cc)
+target_link_libraries(replay_log PRIVATE chat_test_harness)

@@ -2,10 +2,15 @@
 //
 // The folder `logs` holds logs that were recorded from other tests. Each line of state_hashes.txt names a
 // log, a state format, and the expected state hash. To keep the state from rising above that format, the
-// replay turns every command of a newer format into a no-op.
+// replay turns every command of a newer format into a no-op. `./dev soak replay` confirms that the earlier
+// releases compute the same hashes.
 //
-// If a hash differs, nodes of different releases would diverge. Do not update the hash. Instead, restrict the
-// changed rule to a new state format, as CONTRIBUTING.md describes under "How a format changes".
+// The replay uses the default FormatLimits. The logs are too short to reach most of those limits, so this
+// test does not notice every change to them.
+//
+// If a hash differs, nodes of different releases would diverge. Do not update the hash, unless you have
+// raised kStateHashVersion. Instead, restrict the changed rule to a new state format, as CONTRIBUTING.md
+// describes under "How a format changes".
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -61,6 +66,17 @@ TEST(Replay, RecordedLogsProduceTheSameStateHashes) {
   }
 }
 
+TEST(Replay, EveryRecordedLogHasAnExpectedHash) {
+  std::set<std::string> replayed_logs;
+  for (const ExpectedHash& expected : read_expected_hashes()) {
+    replayed_logs.insert(expected.log_name);
+  }
+  for (const auto& file : std::filesystem::directory_iterator(replay_folder() / "logs")) {
+    EXPECT_TRUE(replayed_logs.contains(file.path().filename())) << "state_hashes.txt omits " << file.path();
+  }
+}
+
+// A command counts even if the state machine refuses it.
 TEST(Replay, EveryCommandIsInARecordedLog) {
   std::set<std::size_t> numbers;
   for (const ExpectedHash& expected : read_expected_hashes()) {

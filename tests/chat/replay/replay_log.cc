@@ -1,0 +1,93 @@
+// Usage: replay_log LOG MAX_FORMAT STATE_FILE
+//
+// Replays a recorded log into a new state file, as replay_test.cc does, and prints the state hash.
+//
+// `./dev soak replay` compiles this file against the state machines of earlier releases. The file may
+// therefore use only the headers and functions that every release from 0.1.3 on has. In particular, it cannot
+// use recorded_log.h, which describes the lines of a log.
+#include <cstdint>
+#include <fstream>
+#include <iostream>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "base/hex.h"
+#include "chat/state_machine.h"
+
+namespace parley::chat {
+namespace {
+
+// The next two functions call the method under the name that it has in the release that is being compiled.
+bool bootstrap(auto& machine) {
+  // These are the values that ChatHarness uses.
+  const base::ClusterId cluster{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
+  const std::string state_seed(32, 's');
+  const auto position = machine.applied().next();
+  if constexpr (requires { machine.apply_bootstrap(position, cluster, state_seed); }) {
+    return machine.apply_bootstrap(position, cluster, state_seed).has_value();
+  } else {
+    return machine.apply_founding(position, cluster, state_seed).has_value();
+  }
+}
+
+bool apply_no_op(auto& machine) {
+  const auto position = machine.applied().next();
+  if constexpr (requires { machine.apply_no_op(position); }) {
+    return machine.apply_no_op(position).has_value();
+  } else {
+    return machine.apply_nothing(position).has_value();
+  }
+}
+
+// Returns false if a line of the log cannot be read or applied.
+bool replay(StateMachine& machine, std::istream& log, int max_format) {
+  int format = 0;
+  std::int64_t cluster_time_ms = 0;
+  std::int64_t wall_unix_ms = 0;
+  std::string hex;
+  while (log >> format >> cluster_time_ms >> wall_unix_ms >> hex) {
+    const auto command = base::from_hex(hex);
+    if (!command) {
+      return false;
+    }
+    const bool is_applied =
+        format > max_format
+            ? apply_no_op(machine)
+            : machine.apply(machine.applied().next(), {cluster_time_ms, wall_unix_ms}, *command).has_value();
+    if (!is_applied) {
+      return false;
+    }
+  }
+  return log.eof();
+}
+
+}  // namespace
+}  // namespace parley::chat
+
+int main(int argc, char** argv) {
+  namespace chat = parley::chat;
+  const std::span arguments(argv, static_cast<std::size_t>(argc));
+  if (arguments.size() != 4) {
+    std::cerr << "usage: replay_log LOG MAX_FORMAT STATE_FILE\n";
+    return 2;
+  }
+  const auto opened = chat::StateMachine::open({.path = arguments[3]});
+  if (!opened) {
+    std::cerr << "cannot open the state file: " << opened.error().what << '\n';
+    return 1;
+  }
+  chat::StateMachine& machine = **opened;
+  std::ifstream log(arguments[1]);
+  if (!chat::bootstrap(machine) || !chat::replay(machine, log, std::stoi(arguments[2]))) {
+    std::cerr << "cannot read or apply the entry after position " << machine.applied().value() << '\n';
+    return 1;
+  }
+  const auto hash = machine.hash();
+  if (!hash) {
+    std::cerr << "the state has no hash\n";
+    return 1;
+  }
+  std::cout << hash->value << '\n';
+  return 0;
+}
