@@ -11,7 +11,8 @@
 namespace parley::importer {
 namespace {
 
-// As ImportedMember::visible_after, this hides all messages that the room has when the member is added.
+// A value for ImportedMember::visible_after. If the room hides its past, this value hides all messages that
+// the room has when the member is added.
 constexpr chat::MessageId kAllExistingMessages{std::numeric_limits<std::int64_t>::max()};
 
 }  // namespace

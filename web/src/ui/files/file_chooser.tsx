@@ -54,7 +54,8 @@ function isFor(marker: Element | null, { target }: Event): boolean {
   return isForThread === (panel?.contains(marker) ?? false);
 }
 
-// Accepts dropped and pasted files anywhere in the window, unless a dialog is open.
+// Accepts dropped and pasted files anywhere in the window, unless a dialog is open. While a thread's panel is open,
+// isFor() decides which composer gets the files.
 export function DropZone({ peer, onFiles }: { readonly peer: string; readonly onFiles: OnFiles }) {
   const [isOver, setOver] = useState(false);
   const zone = useRef<HTMLDivElement>(null);
