@@ -57,8 +57,9 @@ Result<CertificateAuthority> store_ca(const std::string& folder,
   for (const std::string& path : {ca_certificate_file(folder), ca_key_file(folder)}) {
     if (::access(path.c_str(), F_OK) == 0) {
       return std::unexpected(path +
-                             " already exists and was left unchanged; to use another CA, first move all "
-                             "files out of that folder");
+                             " already exists and was left unchanged; if no cluster or backup needs this CA "
+                             "any more, move all files out of " +
+                             folder + " and try again");
     }
   }
   if (::mkdir(folder.c_str(), 0755) != 0 && errno != EEXIST) {

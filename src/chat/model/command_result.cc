@@ -55,7 +55,8 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
     {Verdict::too_many_links, Code::failed_precondition, "TOO_MANY_LINKS", "",
      "The limit of 200 active links has been reached. Revoke a link first."},
     {Verdict::no_such_room, Code::not_found, "ROOM_NOT_FOUND", "room_id",
-     "Room does not exist. Check its name. A private room is visible only to its members."},
+     "Room does not exist, or is not visible to this account. Only members can see a private room, and a bot "
+     "sees only the rooms that it is in."},
     {Verdict::room_name_taken, Code::already_exists, "ROOM_NAME_TAKEN", "name",
      "A room with this name already exists."},
     {Verdict::not_in_room, Code::permission_denied, "NOT_IN_ROOM", "",

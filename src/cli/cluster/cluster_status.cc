@@ -86,6 +86,15 @@ std::string unqueried_node_row(const v1::Node& node, const v1::GetStatusResponse
   return fmt::format("{:>4}  {:<10}  {:<46}  {}", node.id(), role, description, format_addresses(&node));
 }
 
+// `spare_voters` is the number of reachable voters minus the size of a majority.
+std::string describe_tolerance(int spare_voters) {
+  if (spare_voters < 0) {
+    return "fewer than a majority of the voters are known to work";
+  }
+  return spare_voters == 0 ? "the chat needs every working voter"
+                           : fmt::format("the chat survives the loss of {} of the voters", spare_voters);
+}
+
 // A cluster with learners may tolerate fewer failures than its number of nodes suggests. Returns a note that
 // says how many voters can fail, or an empty string if all nodes are voters.
 std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
@@ -103,10 +112,7 @@ std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
   if (learners.empty()) {
     return "";
   }
-  const int may_fail = std::max(0, reachable_voters - (voters / 2 + 1));
-  const std::string tolerance = may_fail == 0
-                                    ? "the chat needs every working voter"
-                                    : fmt::format("the chat survives the loss of {} of the voters", may_fail);
+  const std::string tolerance = describe_tolerance(reachable_voters - (voters / 2 + 1));
   return fmt::format("voters: {} of {} nodes, and {}; not voting until {}: node{} {}", voters,
                      status.nodes_size(), tolerance,
                      status.nodes_size() == 2 ? "a third node joins" : "connected and caught up",

@@ -1,5 +1,7 @@
 #include "cli/context/rpc_helper.h"
 
+#include <fmt/format.h>
+
 #include "base/net/web_address.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/context/admin_socket.h"
@@ -25,8 +27,8 @@ std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, 
   if (!base::is_utf8(name)) {
     return std::unexpected(context_.fail_usage("the room's name is not UTF-8"));
   }
-  const bool may_be_group = !admin_ && is_group_name(name);
-  if (may_be_group) {
+  std::string error_prefix;
+  if (!admin_ && is_group_name(name)) {
     const auto group = find_group(context_, name, stale);
     if (group) {
       return *group;
@@ -35,15 +37,13 @@ std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, 
     if (group.error().code != base::Code::not_found) {
       return std::unexpected(context_.fail(group.error()));
     }
+    error_prefix =
+        fmt::format("No group has that name ({}). The search for a room failed too: ", group.error().message);
   }
   v1::GetRoomRequest request;
   request.set_name(name);
   request.set_stale(stale);
-  const auto response = read<v1::GetRoomResponse>(
-      request,
-      may_be_group
-          ? "You are not in a group with exactly these users. Looking for a room with that name also failed: "
-          : "");
+  const auto response = read<v1::GetRoomResponse>(request, error_prefix);
   if (!response) {
     return std::unexpected(response.error());
   }

@@ -17,12 +17,15 @@
 namespace parley::service {
 namespace {
 
+constexpr const char* kBotNameLengthRule =
+    "A bot's name must have 1 to 28 characters before its ending \"-bot\".";
+
 // Returns the account name of a new bot: `typed` in lower case, with the suffix that marks bots.
 base::Result<std::string> check_bot_name(std::string_view typed) {
   auto name = chat::check_name(base::trimmed(typed));
   if (!name) {
     if (base::trimmed(typed).size() > base::kMaxNameBytes) {
-      name.error().message += " (a bot's ending \"-bot\" counts too)";
+      name.error().message = kBotNameLengthRule;
     }
     return name;
   }
@@ -30,8 +33,7 @@ base::Result<std::string> check_bot_name(std::string_view typed) {
     *name += chat::kBotSuffix;
   }
   if (name->size() == chat::kBotSuffix.size() || name->size() > base::kMaxNameBytes) {
-    auto error = base::refused(base::Code::invalid_argument, "INVALID_NAME",
-                               "A bot's name must have 1 to 28 characters before its ending \"-bot\".");
+    auto error = base::refused(base::Code::invalid_argument, "INVALID_NAME", kBotNameLengthRule);
     error.field = "name";
     error.limit = "1 to 28 characters before -bot";
     return std::unexpected(std::move(error));
