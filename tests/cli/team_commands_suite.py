@@ -42,6 +42,14 @@ class User:
         self.run(*arguments, code=code)
         return self.errors
 
+    def error_with_full_disk(self, *arguments):
+        """Runs a command whose standard output is unwritable, expects exit code 2, and returns the last error line."""
+        with open("/dev/full", "w") as full:
+            done = subprocess.run([*self.command, *map(str, arguments)], stdout=full, stderr=subprocess.PIPE, text=True,
+                                  env=self.environment, timeout=TIMEOUT_S)
+        assert done.returncode == 2, f"{arguments} exited with {done.returncode}\n{done.stderr}"
+        return done.stderr.splitlines()[-1]
+
     def rows(self, *arguments):
         return [json.loads(line) for line in self.run("--json", *arguments).splitlines()]
 
@@ -200,6 +208,23 @@ class TeamCommands(unittest.TestCase):
                 (admin, ("admin", "disable", bob.name), 0, f"make-member {bob.name}")):
             with self.subTest(arguments):
                 self.assertIn(explanation, user.run(*arguments, code=code) + user.errors)
+
+    def test_a_command_fails_if_it_cannot_print_its_secret(self):
+        admin = self.admin
+        token = admin.rows("admin", "bot", "create", "printer")[0]["position"]
+        incoming = ("hook", "incoming", self.room, "--bot", "printer")
+        hook = admin.rows("admin", *incoming)[0]["position"]
+        for arguments, advice in ((("bot", "create", "unprinted"), "admin bot rotate"),
+                                  (("bot", "token", "printer"), "admin bot rotate"),
+                                  (("bot", "rotate", "printer", token), "same command again"),
+                                  (incoming, "admin hook rotate"),
+                                  (("hook", "rotate", hook), "same command again"),
+                                  (("invite",), "a new link"),
+                                  (("reset", self.bob.name), "a new link")):
+            with self.subTest(arguments):
+                self.assertRegex(admin.error_with_full_disk("admin", *arguments), f"succeeded, but .* secret is lost; .*{advice}")
+        error = json.loads(admin.error_with_full_disk("--json", "admin", "bot", "token", "printer"))
+        self.assertEqual(error["details"], [{"reason": "USAGE"}], "the write must not be reported as refused")
 
     def test_history_starts_at_a_date_and_previews_a_room(self):
         ann, bob, room = self.ann, self.bob, self.room

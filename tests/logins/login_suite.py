@@ -38,22 +38,22 @@ class LoginTest(IntegrationTest):
         return self.command(BUILD / "parley", "--password-stdin", "--timeout", 60, "login", name, code=code,
                             stdin=f"{PASSWORD}\n{typed}\r\n")
 
-    def start_cli(self, *arguments, stdin="", until):
+    def start_cli(self, *arguments, stdin="", stdout=None, until):
         """Starts the CLI, and waits until its output matches `until`. Returns the process and the pattern's group."""
         output = self.folder / "output"
         with output.open("w") as file:
             process = self.enterContext(subprocess.Popen(
                 [BUILD / "parley", "--password-stdin", "--timeout", "60", *arguments], text=True,
-                env={"XDG_CONFIG_HOME": str(self.folder)}, stdin=subprocess.PIPE, stdout=file, stderr=file))
+                env={"XDG_CONFIG_HOME": str(self.folder)}, stdin=subprocess.PIPE, stdout=stdout or file, stderr=file))
         self.addCleanup(process.kill)
         process.stdin.write(stdin)
         process.stdin.flush()
         return process, wait_until(lambda: re.search(until, output.read_text(errors="replace")), "the CLI's instructions")[1]
 
-    def finish_cli(self, process, stdin=""):
+    def finish_cli(self, process, stdin="", code=0):
         process.communicate(stdin, TIMEOUT_S)
         output = (self.folder / "output").read_text()
-        self.assertEqual(process.returncode, 0, output)
+        self.assertEqual(process.returncode, code, output)
         return output
 
     def set_up_provider(self):
@@ -162,6 +162,14 @@ class SecondFactors(LoginTest):
         self.cli("admin", "reset-second-factor", "bob", "--data", "n1")
         self.assertIn("ended", self.cli("second-factor", "list", code=1))
         self.assertRegex(self.cli("admin", "audit", "--admins", "--data", "n1"), r"\(operator\) +reset second factors: bob")
+
+        # A command fails if it cannot print the recovery codes, because they are shown only once.
+        self.cli("register", "cyd")
+        with open("/dev/full", "w") as full:
+            process, secret = self.start_cli("second-factor", "add", stdout=full, until=r"use key (\w+)\n")
+            self.assertIn("run parley second-factor new-recovery-codes", self.finish_cli(process, self.totp(secret) + "\n", code=2))
+            process, _ = self.start_cli("second-factor", "new-recovery-codes", stdout=full, until="(cannot write)")
+            self.assertIn("old recovery codes no longer work", self.finish_cli(process, code=2))
 
     def test_the_cli_logs_in_with_a_code_that_another_session_approves(self):
         self.start_chat(1)

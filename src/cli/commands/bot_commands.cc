@@ -41,7 +41,10 @@ ExitCode create_bot_token(RpcHelper& rpc, const BotArgs& args, const v1::Bot& bo
   request.set_bot_id(bot.id());
   request.set_label(args.label.value_or(""));
   return rpc.write_once<v1::CreateBotTokenResponse>(
-      request, "if parley admin bot list shows a new token, get a secret for it with parley admin bot rotate",
+      request,
+      {.if_unknown =
+           "if parley admin bot list shows a new token, get a secret for it with parley admin bot rotate",
+       .if_lost = "find the token with parley admin bot list, and run parley admin bot rotate"},
       [&bot](const auto& response) { print_bot_token(bot, response.position(), response.token()); });
 }
 
@@ -50,7 +53,9 @@ ExitCode rotate_bot_token(RpcHelper& rpc, const BotArgs& args, const v1::Bot& bo
   request.set_bot_id(bot.id());
   request.set_token_id(args.token_id);
   return rpc.write_once<v1::RotateBotTokenResponse>(
-      request, "the old secret may no longer work; run the same command again",
+      request,
+      {.if_unknown = "the old secret may no longer work; run the same command again",
+       .if_lost = "the old secret no longer works, so run the same command again"},
       [&](const auto& response) { print_bot_token(bot, args.token_id, response.token()); });
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <memory>
 #include <vector>
 
@@ -42,8 +43,9 @@ ExitCode print_claim_link(RpcHelper& rpc, const v1::Account& account, std::uint3
   request.set_name(account.name());
   request.set_account_id(account.id());
   request.set_days(days);
-  const auto response = rpc.write_step<v1::CreateResetLinkResponse>(
-      request, fmt::format("run `parley admin reset {}`, and then this command again", account.name()));
+  const std::string advice =
+      fmt::format("run `parley admin reset {}`, and then this command again", account.name());
+  const auto response = rpc.write_step<v1::CreateResetLinkResponse>(request, advice);
   if (!response) {
     return response.error();
   }
@@ -52,7 +54,9 @@ ExitCode print_claim_link(RpcHelper& rpc, const v1::Account& account, std::uint3
                  ? fmt::format(R"({{"name":{},"url":{},"code":{}}})", json_string(account.name()),
                                json_string(url), json_string(response->code()))
                  : base::escape_line(fmt::format("{:<16} {}", account.name(), url)));
-  return ExitCode::done;
+  rpc.context().record_printed_secret(advice);
+  // Stop at the first link that cannot be printed, because the next run skips every account that has a link.
+  return std::ferror(stdout) == 0 ? ExitCode::done : ExitCode::usage;
 }
 
 ExitCode create_claim_links(RpcHelper& rpc, std::uint32_t days) {

@@ -92,7 +92,10 @@ ExitCode create_hook(RpcHelper& rpc, const HookArgs& args, v1::HookKind kind) {
   request.set_url(args.url.value_or(""));
   request.set_mentions_only(args.mentions_only);
   return rpc.write_once<v1::CreateHookResponse>(
-      request, "if parley admin hook list shows the hook, get a secret for it with parley admin hook rotate",
+      request,
+      {.if_unknown =
+           "if parley admin hook list shows the hook, get a secret for it with parley admin hook rotate",
+       .if_lost = "find the hook with parley admin hook list, and run parley admin hook rotate"},
       [&](const auto& response) {
         print_hook_secret(kind, response.position(), *prefix + response.secret());
         if (!args.room && bot->rooms().empty()) {
@@ -205,7 +208,9 @@ ExitCode rotate_hook_secret(RpcHelper& rpc, const HookArgs& args) {
   v1::RotateHookSecretRequest request;
   request.set_hook_id(args.hook_id);
   return rpc.write_once<v1::RotateHookSecretResponse>(
-      request, "the old secret may no longer work; run the same command again",
+      request,
+      {.if_unknown = "the old secret may no longer work; run the same command again",
+       .if_lost = "the old secret no longer works, so run the same command again"},
       [&](const auto& response) { print_hook_secret(*kind, args.hook_id, *prefix + response.secret()); });
 }
 

@@ -46,6 +46,9 @@ ExitCode add_factor(RpcHelper& rpc, const FactorArgs&) {
   if (!added) {
     return added.error();
   }
+  if (!added->recovery_codes().empty()) {
+    rpc.context().record_printed_secret("to get recovery codes, run parley second-factor new-recovery-codes");
+  }
   return rpc.context().finish_write<Response>(client::Done<Response>{*added}, [](const Response& response) {
     print_line("the authenticator app is set up");
     if (!response.recovery_codes().empty()) {
@@ -63,7 +66,9 @@ ExitCode remove_factor(RpcHelper& rpc, const FactorArgs& args) {
 
 ExitCode replace_recovery_codes(RpcHelper& rpc, const FactorArgs&) {
   return rpc.write_once<v1::CreateRecoveryCodesResponse>(
-      v1::CreateRecoveryCodesRequest(), "your old recovery codes may no longer work; run the command again",
+      v1::CreateRecoveryCodesRequest(),
+      {.if_unknown = "your old recovery codes may no longer work; run the command again",
+       .if_lost = "your old recovery codes no longer work, so run the command again"},
       [](const v1::CreateRecoveryCodesResponse& response) {
         print_line(format_recovery_codes(response.recovery_codes()));
       });

@@ -92,6 +92,11 @@ class CliContext {
   [[nodiscard]] client::CallOptions call_options(Progress& progress);
   // True once finish_write() has seen a successful write.
   [[nodiscard]] bool has_written() const { return has_written_; }
+  // Records that the command has printed a secret that the cluster returns only once. If standard output
+  // turns out to be unwritable, the command then fails, and shows `advice` on how to replace the secret.
+  void record_printed_secret(std::string_view advice) { lost_secret_advice_ = advice; }
+  // Returns the advice that was passed to record_printed_secret(), if the command has printed a secret.
+  [[nodiscard]] const std::optional<std::string>& lost_secret_advice() const { return lost_secret_advice_; }
   // Returns the first signal that was caught by the Progress last passed to call_options(), or zero.
   [[nodiscard]] int interrupt_signal() const { return interrupt_signal_ ? interrupt_signal_->load() : 0; }
 
@@ -135,6 +140,7 @@ class CliContext {
   std::unique_ptr<client::Client> client_;
   InterruptHandler::SharedSignal interrupt_signal_;
   bool has_written_ = false;
+  std::optional<std::string> lost_secret_advice_;
 };
 
 }  // namespace parley::cli

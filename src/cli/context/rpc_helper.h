@@ -20,6 +20,12 @@
 
 namespace parley::cli {
 
+// Tells the user what to do if a write that returns a new secret does not deliver that secret.
+struct SecretAdvice {
+  std::string_view if_unknown;  // The outcome of the write is unknown.
+  std::string_view if_lost;     // The write succeeded, but the secret could not be printed.
+};
+
 class RpcHelper {
  public:
   // Creates a helper that makes calls as the profile's account.
@@ -75,14 +81,20 @@ class RpcHelper {
   }
   // Like write(), but does not retry after an attempt that may have taken effect. This is for methods that
   // return a new secret and have no request id, where a retry could create a second hook or token whose
-  // secret nobody knows. `advice` tells the user what to do if the outcome is unknown.
+  // secret nobody knows.
   template <class Response>
-  ExitCode write_once(const auto& request, std::string_view advice,
+  ExitCode write_once(const auto& request, const SecretAdvice& advice,
                       const std::function<void(const Response&)>& on_done) {
-    return context_.finish_write(write_silently<Response>(request, false), on_done, advice);
+    const ExitCode code =
+        context_.finish_write(write_silently<Response>(request, false), on_done, advice.if_unknown);
+    if (code == ExitCode::done) {
+      context_.record_printed_secret(advice.if_lost);
+    }
+    return code;
   }
   // Makes one of the writes that precede a command's last write, and returns the response without printing
-  // it. On failure, prints the error and returns the exit code. `advice` is as for write_once().
+  // it. On failure, prints the error and returns the exit code. `advice` tells the user what to do if the
+  // outcome is unknown.
   template <class Response>
   std::expected<Response, ExitCode> write_step(const auto& request, std::string_view advice) {
     const client::WriteOutcome<Response> outcome = write_silently<Response>(request);
