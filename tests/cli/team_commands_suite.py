@@ -226,6 +226,26 @@ class TeamCommands(unittest.TestCase):
         error = json.loads(admin.error_with_full_disk("--json", "admin", "bot", "token", "printer"))
         self.assertEqual(error["details"], [{"reason": "USAGE"}], "the write must not be reported as refused")
 
+    def test_prompts_stay_out_of_the_json_on_standard_error(self):
+        for arguments, typed, prompt, reason in (
+                (("admin", "erase", self.bob.name, "--keep-messages"), b"no\n", b"Type yes", "NOT_CONFIRMED"),
+                (("setup", "--config", self.folder / "unused.toml", "--join", "-"), b"\x04", b"Paste the line", "USAGE")):
+            with self.subTest(arguments):
+                ours, theirs = pty.openpty()
+                self.addCleanup(os.close, ours)
+                self.addCleanup(os.close, theirs)
+                os.write(ours, typed)
+                done = subprocess.run(["setsid", "--ctty", "--wait", *self.admin.command, "--json", *arguments], stdin=theirs,
+                                      capture_output=True, text=True, env=self.admin.environment, timeout=TIMEOUT_S)
+                self.assertRegex(done.stderr, r"^\{.*\}\n$")
+                self.assertEqual(json.loads(done.stderr)["details"][0]["reason"], reason)
+                screen = bytearray()
+
+                def shows_prompt():
+                    screen.extend(os.read(ours, 4_096) if select.select([ours], [], [], 0)[0] else b"")
+                    return prompt in screen
+                wait_until(shows_prompt, "the terminal shows the prompt")
+
     def test_history_starts_at_a_date_and_previews_a_room(self):
         ann, bob, room = self.ann, self.bob, self.room
         with tempfile.NamedTemporaryFile("w") as notes:

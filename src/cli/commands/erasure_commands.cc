@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <cstdio>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -41,13 +40,12 @@ ExitCode confirm_erasure(CliContext& context, const ErasureArgs& args, const std
   if (args.is_confirmed) {
     return ExitCode::done;
   }
-  if (::isatty(STDIN_FILENO) == 0) {
+  const std::string question = fmt::format("This {}, and cannot be undone.\nType yes to continue: ", effect);
+  if (::isatty(STDIN_FILENO) == 0 || !print_prompt(question, context.json())) {
     return context.fail_usage(fmt::format("this {}, and cannot be undone; add --yes to confirm", effect));
   }
-  const std::string question = fmt::format("This {}, and cannot be undone.\nType yes to continue: ", effect);
   std::string answer;
-  if (std::fputs(question.c_str(), stderr) >= 0 && std::getline(std::cin, answer) &&
-      base::trimmed(answer) == "yes") {
+  if (std::getline(std::cin, answer) && base::trimmed(answer) == "yes") {
     return ExitCode::done;
   }
   return context.fail(base::refused(base::Code::failed_precondition, "NOT_CONFIRMED",

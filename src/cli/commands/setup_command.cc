@@ -40,12 +40,14 @@ bool ask_operator(const CliContext& context, const std::string& question, const 
 
 // Parses the join line in `words`. If the only word is "-", reads it from standard input instead, and keeps
 // reading until the join line is complete, so that the pasted text may contain line breaks.
-std::expected<setup::JoinLine, std::string> read_join_line(const std::vector<std::string>& words) {
+std::expected<setup::JoinLine, std::string> read_join_line(const std::vector<std::string>& words,
+                                                           bool as_json) {
   if (words != std::vector<std::string>{"-"}) {
     return setup::parse_join_line(fmt::format("{}", fmt::join(words, " ")));
   }
   if (::isatty(STDIN_FILENO) == 1) {
-    print_stderr("Paste the line from `parley cluster invite`. If nothing happens then, press Ctrl-D.");
+    print_prompt("Paste the line from `parley cluster invite`. If nothing happens then, press Ctrl-D.\n",
+                 as_json);
   }
   constexpr std::size_t kMaxPastedBytes = 16'384;
   std::string pasted;
@@ -146,7 +148,7 @@ base::Result<setup::Summary> run_with_progress(CliContext& context, const setup:
 ExitCode set_up_machine(CliContext& context, const SetupArgs& args) {
   setup::Request request = args.request;
   if (!args.join_words.empty()) {
-    const auto line = read_join_line(args.join_words);
+    const auto line = read_join_line(args.join_words, context.json());
     if (!line) {
       return context.fail_usage(line.error());
     }

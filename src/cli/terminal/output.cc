@@ -1,15 +1,19 @@
 #include "cli/terminal/output.h"
 
+#include <fcntl.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <google/protobuf/util/json_util.h>
 #include <google/protobuf/util/time_util.h>
 #include <google/protobuf/wrappers.pb.h>
+#include <unistd.h>
 
 #include <cstdio>
 #include <ctime>
+#include <utility>
 
 #include "base/ensure.h"
+#include "base/os/file_descriptor.h"
 #include "base/text/terminal_escaping.h"
 
 namespace parley::cli {
@@ -37,6 +41,15 @@ void print_stderr(std::string_view line) {
 }
 
 void print_diagnostic(std::string_view text) { print_stderr("parley: " + base::escape_line(text)); }
+
+bool print_prompt(std::string_view prompt, bool as_json) {
+  if (!as_json) {
+    return std::fwrite(prompt.data(), 1, prompt.size(), stderr) == prompt.size();
+  }
+  const base::FileDescriptor terminal(::open("/dev/tty", O_WRONLY | O_CLOEXEC | O_NOCTTY));
+  return terminal.fd() >= 0 &&
+         std::cmp_equal(::write(terminal.fd(), prompt.data(), prompt.size()), prompt.size());
+}
 
 void print_error(const base::Error& error, bool as_json) {
   if (as_json) {

@@ -22,6 +22,9 @@ void print_diagnostic(std::string_view text);
 // Prints one line to standard error without escaping. Write errors are ignored, because the exit code still
 // reports the result.
 void print_stderr(std::string_view line);
+// Shows a prompt to a user who types on the terminal, and returns false if that fails. The prompt goes to
+// standard error, or with --json directly to the terminal, because standard error must then hold only JSON.
+bool print_prompt(std::string_view prompt, bool as_json);
 // Prints an error to standard error, as text or as JSON.
 void print_error(const base::Error& error, bool as_json);
 // Prints a warning to standard error, as text or as {"warning":{"reason":…,"message":…}}.
