@@ -218,9 +218,7 @@ class TeamCommands(unittest.TestCase):
                                   (("bot", "token", "printer"), "admin bot rotate"),
                                   (("bot", "rotate", "printer", token), "same command again"),
                                   (incoming, "admin hook rotate"),
-                                  (("hook", "rotate", hook), "same command again"),
-                                  (("invite",), "a new link"),
-                                  (("reset", self.bob.name), "a new link")):
+                                  (("hook", "rotate", hook), "same command again")):
             with self.subTest(arguments):
                 self.assertRegex(admin.error_with_full_disk("admin", *arguments), f"succeeded, but .* secret is lost; .*{advice}")
         error = json.loads(admin.error_with_full_disk("--json", "admin", "bot", "token", "printer"))

@@ -85,17 +85,13 @@ ExitCode create_link(RpcHelper& rpc, const auto& request, std::string_view kind)
   if (!web_app_url) {
     return web_app_url.error();
   }
-  const ExitCode code = rpc.write<Response>(request, [&](const Response& response) {
+  return rpc.write<Response>(request, [&](const Response& response) {
     print_line(base::escape_line(fmt::format("{}#/{}/{}", *web_app_url, kind, response.code())));
     const std::uint32_t uses = response.link().uses_left();
     print_stderr(fmt::format("this link can be used {} until {}; it will not be shown again",
                              uses == 1 ? "once" : fmt::format("{} times", uses),
                              local_time(response.link().expires_at())));
   });
-  if (code == ExitCode::done) {
-    rpc.context().record_printed_secret("run the same command again for a new link");
-  }
-  return code;
 }
 
 ExitCode invite(RpcHelper& rpc, const AdminArgs& args) {

@@ -136,8 +136,8 @@ void default_to_installed_node(const args::ParsedCommandLine& parsed, const Sett
 // Determines how the process exits after the command has returned `code`. If a signal interrupted the command
 // and `code` is ExitCode::unavailable, the process terminates by that signal, so that a surrounding shell
 // loop stops too. A failure to write standard output turns success into a usage error. The exception is a
-// successful write to the cluster, because a script that retried would repeat that write. If the lost output
-// held a secret, the command fails even then, because the write is useless without the secret.
+// successful write to the cluster, because a script that retried would repeat that write. A command that has
+// called record_printed_secret() fails even then, because its write is useless without the secret.
 ExitCode final_exit_code(const CliContext& context, ExitCode code) {
   if (code == ExitCode::unavailable && context.interrupt_signal() != 0) {
     terminate_by_signal(context.interrupt_signal());
