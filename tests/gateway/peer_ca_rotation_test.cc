@@ -97,5 +97,38 @@ TEST_F(PeerTransportRotation, ClosesBothOpenConnectionsWithAPeerThatKeepsTheOldC
   EXPECT_EQ(a_.peer->recorder.received_from(2), 1);
 }
 
+// The peers of these tests have no cluster id, like nodes with an empty log.
+TEST_F(PeerTransportRotation, RefusesADialledNonMemberInBothDirections) {
+  a_.perform_step(0);
+  const RotatingPeer added(3, old_ca_, new_ca_);
+  a_.peer->transport->set_peers(
+      {{.id = base::NodeId(3), .addresses = {added.peer->address()}, .is_member = false}});
+  RecordingHandler& recorder = added.peer->recorder;
+  // Node 1 dials a second time only after it has rejected the Hello with which node 3 responded.
+  ASSERT_TRUE(wait_until([&] {
+    const bool is_accepted = a_.peer->recorder.is_up(3);
+    const std::scoped_lock lock(recorder.mutex);
+    return is_accepted || recorder.hellos.size() >= 2;
+  }));
+  EXPECT_FALSE(a_.peer->recorder.is_up(3));
+
+  added.peer->dial(1, {a_.peer->address()});
+  ASSERT_TRUE(wait_until([&] {
+    const std::scoped_lock lock(recorder.mutex);
+    return recorder.up.contains(1) || recorder.refusals.contains(1);
+  }));
+  const std::scoped_lock lock(recorder.mutex, a_.peer->recorder.mutex);
+  EXPECT_THAT(recorder.refusals[1], ::testing::HasSubstr("CA is being rotated"));
+  EXPECT_EQ(std::ranges::count(a_.peer->recorder.hellos, member(3), &node::Hello::self), 0);
+}
+
+TEST_F(PeerTransportRotation, AcceptsAMemberThatHasLostItsData) {
+  a_.perform_step(0);
+  const RotatingPeer wiped(3, old_ca_, new_ca_);
+  a_.peer->dial(3, {wiped.peer->address()});
+  wiped.peer->dial(1, {a_.peer->address()});
+  EXPECT_TRUE(wait_until([&] { return a_.peer->recorder.is_up(3) && wiped.peer->recorder.is_up(1); }));
+}
+
 }  // namespace
 }  // namespace parley::test

@@ -10,7 +10,7 @@ import subprocess
 import unittest
 
 from ca_rotation_fixture import RotationTest
-from fixtures import BUILD, TIMEOUT_S, register, wait_until
+from fixtures import BUILD, TIMEOUT_S, Cluster, register, wait_until
 
 
 class CaRotation(RotationTest):
@@ -31,6 +31,13 @@ class CaRotation(RotationTest):
 
     def wait_for_rotation(self, node: int) -> dict:
         return json.loads(self.parley("--json", "--timeout", 100, "cluster", "rotate-ca", "--wait", "--data", f"n{node}"))
+
+    def try_to_add(self, cluster: Cluster, node: int) -> str | None:
+        """Runs `cluster add`, and returns its output. Returns None if an election kept the leader from deciding."""
+        done = self.run_program(BUILD / "parley", "--json", "--timeout", 2, "cluster", "add", "--data", "n1", node,
+                                f"127.0.0.1:{cluster.peer[node]}")
+        output = done.stdout + done.stderr
+        return output if done.returncode not in (3, 4) or "NOT_REACHED" in output else None
 
     def test_rotation_resumes_after_crashes_and_new_machines_wait_for_it(self) -> None:
         cluster = self.start_cluster(3)
@@ -53,6 +60,7 @@ class CaRotation(RotationTest):
         cluster.flags[4] = ["--tls", shutil.copytree(self.folder / "tls", self.folder / "early")]
         cluster.launch(4)
         cluster.wait_for_log(4, "the cluster's CA is being rotated; wait")
+        self.assertIn("NOT_REACHED", wait_until(lambda: self.try_to_add(cluster, 4), "the leader has tried to add node 4"))
         cluster.kill_node(4)
         self.assertIn("is being rotated", self.parley("cluster", "code", "tls1", code=1))
 

@@ -1,6 +1,5 @@
 #include "gateway/peer/inbound_peer_connection.h"
 
-#include <ctime>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -102,18 +101,7 @@ std::optional<std::string> InboundPeerConnection::process_hello(const node::Hell
   if (!wire_->certificate_allows(hello.self.id)) {
     return "the certificate does not belong to node " + std::to_string(hello.self.id.value());
   }
-  // Refuse new nodes during a CA rotation. A node without a cluster id is new, unless it is a listed peer,
-  // such as a member that has lost its data.
-  if (const auto& certificate_manager = context_.options.tls_policy.certificate_manager;
-      certificate_manager && !hello.has_cluster_id() && !context_.listed_peers.contains(hello.self.id) &&
-      certificate_manager->refuses_joins(std::time(nullptr))) {
-    std::string reason =
-        "the cluster's CA is being rotated; wait until that has finished, and then fetch the new CA with a "
-        "new join token";
-    log_.report(context_, context_.describe_rejection(hello, hello.peer_address, reason));
-    return reason;
-  }
-  if (const auto admitted = context_.handler->on_hello(hello); !admitted) {
+  if (const auto admitted = context_.admit(hello); !admitted) {
     log_.report(context_, context_.describe_rejection(hello, hello.peer_address, admitted.error()));
     return admitted.error();
   }

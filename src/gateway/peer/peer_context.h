@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <expected>
 #include <memory>
 #include <set>
 #include <span>
@@ -32,7 +33,7 @@ struct PeerContext {
   bool stopping = false;                 // Once true, no peer is dialled and incoming messages are ignored.
   std::vector<char> scratch;             // Shared read buffer. The next read on any connection overwrites it.
   std::set<std::string> logged_lines;    // The lines that log_once() has already logged.
-  std::set<base::NodeId> listed_peers;   // The ids from the last call of set_peers().
+  std::set<base::NodeId> members;        // The members among the peers of the last call of set_peers().
   base::HostResolver host_resolver;
 
   [[nodiscard]] KeepaliveOptions keepalive_options() const {
@@ -42,6 +43,9 @@ struct PeerContext {
   // Returns true if this node has stopped trusting the CA with this fingerprint. The empty fingerprint of a
   // plaintext connection is never retired.
   [[nodiscard]] bool is_retired_ca(const std::string& fingerprint) const;
+  // Decides whether to accept a peer's Hello, on an incoming or an outgoing connection. Returns the reason if
+  // the peer is rejected. The handler decides, unless a new node asks to join during a CA rotation.
+  [[nodiscard]] std::expected<void, std::string> admit(const node::Hello& peer) const;
   // These log a line unless it is in `logged_lines`, which is cleared when it grows too large.
   void warn_once(const std::string& message) { log_once({.text = message}); }
   void log_once(const PeerLogLine& line);

@@ -226,7 +226,7 @@ bool PeerLink::on_peer_hello(const node::Hello& hello) {
   if (connected_peer_ != responder) {
     mark_down(node::LinkLoss::closed);
   }
-  if (const auto admitted = context_.handler->on_hello(hello); !admitted) {
+  if (const auto admitted = context_.admit(hello); !admitted) {
     context_.log_once(context_.describe_rejection(hello, connection_->address(), admitted.error()));
     return false;
   }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ctime>
 #include <utility>
 
 #include "base/ensure.h"
@@ -58,6 +59,19 @@ std::string PeerContext::encoded_hello() const {
 
 bool PeerContext::is_retired_ca(const std::string& fingerprint) const {
   return !fingerprint.empty() && !options.tls_policy.certificate_manager->cas().trusts(fingerprint);
+}
+
+std::expected<void, std::string> PeerContext::admit(const node::Hello& peer) const {
+  // A node without a cluster id is new, unless it is a member that has lost its data. The handler must not
+  // receive the Hello of a refused node, because it would treat that Hello as a request to join.
+  const auto& certificate_manager = options.tls_policy.certificate_manager;
+  if (certificate_manager && !peer.has_cluster_id() && !members.contains(peer.self.id) &&
+      certificate_manager->refuses_joins(std::time(nullptr))) {
+    return std::unexpected(
+        "the cluster's CA is being rotated; wait until that has finished, and then fetch the new CA with a "
+        "new join token");
+  }
+  return handler->on_hello(peer);
 }
 
 struct PeerTransport::State {
@@ -156,9 +170,11 @@ void PeerTransport::set_peers(std::vector<node::PeerAddresses> peers) {
   state_->context.loop->post([state = state_.get(), peers = std::move(peers)]() mutable {
     if (!state->context.stopping) {
       std::erase_if(peers, [&](const auto& peer) { return peer.id == state->context.hello.self.id; });
-      state->context.listed_peers.clear();
+      state->context.members.clear();
       for (const node::PeerAddresses& peer : peers) {
-        state->context.listed_peers.insert(peer.id);
+        if (peer.is_member) {
+          state->context.members.insert(peer.id);
+        }
       }
       state->links.set_peers(std::move(peers));
     }

@@ -116,6 +116,13 @@ void PeerDirectory::update_connections(bool is_bootstrapped) {
       peers.push_back({id, {address}});
     }
   }
+  // Until this node is bootstrapped it has no configuration, so every peer that it dials counts as a member.
+  if (is_bootstrapped) {
+    const std::vector<raft::Member> all = raft::all_members(members_);
+    for (PeerAddresses& peer : peers) {
+      peer.is_member = std::ranges::find(all, peer.id, &raft::Member::id) != all.end();
+    }
+  }
   if (non_members != allowed_non_members_) {
     allowed_non_members_ = non_members;
     admission_.set_allowed_non_members(std::move(non_members));

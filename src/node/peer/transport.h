@@ -32,6 +32,9 @@ struct PeerAddresses {
   // several entries without an id.
   base::NodeId id;
   std::vector<std::string> addresses;  // HOST:PORT, tried in this order.
+  // False if the node is dialled although it is not a member, as when an operator is adding it or it was
+  // removed. During a CA rotation, the transport refuses a peer with an empty log unless it is a member.
+  bool is_member = true;
   bool operator==(const PeerAddresses&) const = default;
 };
 
