@@ -453,7 +453,8 @@ void MembershipManager::submit(PendingAdminOperation operation, SteadyTime now) 
     operation.done(AdminRefused{.reason = AdminRefusal::change_in_progress});
     return;
   }
-  operations_.push_back({.pending = std::move(operation), .change = {}, .next_leader = {}});
+  operations_.push_back(
+      {.pending = std::move(operation), .change = {}, .next_leader = {}, .wait_reason = {}});
   if (auto outcome = advance(operations_.back(), now)) {
     ActiveOperation done = std::move(operations_.back());
     operations_.pop_back();
@@ -484,7 +485,8 @@ std::optional<AdminOutcome> MembershipManager::advance(ActiveOperation& active, 
   }
   if (is_expired) {
     const bool is_add = std::holds_alternative<AddNode>(active.pending.operation);
-    return AdminRefused{.reason = is_add ? AdminRefusal::not_reached : AdminRefusal::cannot_commit};
+    return AdminRefused{.reason = active.wait_reason.value_or(is_add ? AdminRefusal::not_reached
+                                                                     : AdminRefusal::cannot_commit)};
   }
   return try_start(active);
 }
@@ -500,16 +502,24 @@ raft::PolicyResult MembershipManager::consult_policy(const AdminOperation& opera
   if (const auto* transfer = std::get_if<TransferLeadership>(&operation)) {
     return policy_.transfer(core, candidacies_, transfer->to);
   }
-  // The node to be added must first send a Hello. Until then, return `change_under_way`, which counts as a
-  // transient error and so keeps the operation waiting. The Hello of a member that has just been removed
-  // does not count, although it stays in `joiners_` until the next tick. The operation also waits if the node
-  // has joined through its own request, but a membership change is still uncommitted.
-  const auto joiner = joiners_.find(std::get<AddNode>(operation).id);
-  if (joiner == joiners_.end() || is_barred(joiner->second.hello, joiner->second.source) ||
-      raft::is_member(core.configuration(), joiner->second.hello.self)) {
+  // If the node to be added has joined through its own request, but a membership change is still uncommitted,
+  // return `change_under_way`, which counts as a transient error and so keeps the operation waiting.
+  const raft::Member& added = joiners_.at(std::get<AddNode>(operation).id).hello.self;
+  if (raft::is_member(core.configuration(), added)) {
     return std::unexpected(raft::PolicyRefusal{raft::PolicyError::change_under_way});
   }
-  return policy_.add(core, joiner->second.hello.self);
+  return policy_.add(core, added);
+}
+
+// Returns true if the operation adds a node that has not sent a Hello yet. The Hello of a member that has
+// just been removed does not count, although it stays in `joiners_` until the next tick.
+bool MembershipManager::is_waiting_for_hello(const AdminOperation& operation) const {
+  const auto* add = std::get_if<AddNode>(&operation);
+  if (add == nullptr) {
+    return false;
+  }
+  const auto joiner = joiners_.find(add->id);
+  return joiner == joiners_.end() || is_barred(joiner->second.hello, joiner->second.source);
 }
 
 // Returns true if the node to be added has already joined through its own request, before the operation could
@@ -533,12 +543,18 @@ std::optional<AdminOutcome> MembershipManager::try_start(ActiveOperation& active
   if (has_already_joined(active.pending.operation)) {
     return MembersChanged{core.commit_index()};
   }
+  if (is_waiting_for_hello(active.pending.operation)) {
+    active.wait_reason = AdminRefusal::not_reached;
+    return std::nullopt;
+  }
   const auto answer = consult_policy(active.pending.operation);
   if (!answer) {
-    return is_transient_policy_error(answer.error().why)
-               ? std::nullopt
-               : std::optional<AdminOutcome>(AdminRefused{.reason = to_admin_refusal(answer.error().why),
-                                                          .nodes = answer.error().nodes});
+    const AdminRefusal reason = to_admin_refusal(answer.error().why);
+    if (!is_transient_policy_error(answer.error().why)) {
+      return AdminRefused{.reason = reason, .nodes = answer.error().nodes};
+    }
+    active.wait_reason = reason;
+    return std::nullopt;
   }
   if (!*answer) {  // The cluster is already as requested.
     return std::holds_alternative<TransferLeadership>(active.pending.operation)

@@ -104,6 +104,8 @@ class MembershipManager {
     std::optional<EntryId> change;  // The entry that changes the configuration.
     std::optional<raft::Member> next_leader;
     bool is_wrong_node = false;  // The node to be added has rejected this node's Hello.
+    // What the operation last had to wait for. It is reported if the deadline passes before the start.
+    std::optional<AdminRefusal> wait_reason;
   };
 
   void log_configuration_change();
@@ -121,7 +123,9 @@ class MembershipManager {
   // These return the operation's outcome, or nullopt if the operation is still in progress.
   [[nodiscard]] std::optional<AdminOutcome> advance(ActiveOperation& active, SteadyTime now);
   [[nodiscard]] std::optional<AdminOutcome> try_start(ActiveOperation& active);
+  [[nodiscard]] bool is_waiting_for_hello(const AdminOperation& operation) const;
   [[nodiscard]] bool has_already_joined(const AdminOperation& operation) const;
+  // Must not be called while is_waiting_for_hello() is true.
   [[nodiscard]] raft::PolicyResult consult_policy(const AdminOperation& operation) const;
   // Executes a decision of the membership policy. Returns the position of the new configuration entry, or
   // nullopt if the decision was about leadership or Raft rejected the change.
