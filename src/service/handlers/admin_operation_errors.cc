@@ -77,7 +77,7 @@ ErrorTemplate template_for_add(AdminRefusal refusal) {
     default:
       return {Code::unavailable, "NOT_REACHED",
               "Cannot reach a new node {0} at {1}. Start it there first, with --join and the peer address of "
-              "a member."};
+              "a member. If the cluster's CA is being rotated, wait until the rotation has finished."};
   }
 }
 
