@@ -195,18 +195,14 @@ release_commit() {
   git rev-parse -q --verify --short "${listed:-${1##*+g}}^{commit}" ||
     die "unknown release or commit '${listed:-$1}'; see docs/releases.md"
 }
-# unpack_release COMMIT: extracts the source code of an older release into build/released/COMMIT.
-unpack_release() {
-  require_packages old_releases
-  mkdir -p "build/released/$1"
-  git archive "$1" | tar -x -C "build/released/$1"
-}
 # build_release COMMIT: builds the parleyd of an older release in build/released/COMMIT, unless it is there already.
 build_release() {
   local folder=$REPO_ROOT/build/released/$1
   if [[ ! -x $folder/build/release/parleyd ]]; then
+    require_packages old_releases
     heading "building the release $1"
-    unpack_release "$1"
+    mkdir -p "$folder"
+    git archive "$1" | tar -x -C "$folder"
     (cd "$folder" && cmake --preset release >/dev/null && ninja -C build/release -j "$CPU_COUNT" parleyd)
   fi
 }
@@ -218,30 +214,33 @@ soak_upgrade() {
   PARLEY_RELEASED=$REPO_ROOT/build/released/$commit/build/release/parleyd run_cxx_soak upgrade 1
 }
 
-# Prints the commit and the state format of each earlier release in docs/releases.md. The releases with state format 1
-# are left out, because they compute no state hash.
-releases_with_state_hashes() {
-  awk -F ' *[|] *' '$5 ~ /^[0-9]+$/ && $5 > 1 && $3 != "every later commit" { sub(/.* /, "", $3); print $3, $5 }' \
-    docs/releases.md
-}
-# build_replay_program COMMIT: compiles replay_log.cc against the state machine of an older release, without
-# optimization. Every release builds each folder in src/ that has a CMakeLists.txt.
+# The earlier releases that `./dev soak replay` builds, as COMMIT:FORMAT with the newest state format of each. The list
+# is not taken from docs/releases.md, because the last commit of the series 0.3 does not compile. Releases before state
+# format 2 compute no state hash.
+replayed_releases=(50be34e:2 91f5c07:3 d3f51be:4 bc351cd:5 58b8e8a:6 348f67e:7 27df334:8 031b96a:9)
+
+# build_replay_program COMMIT: compiles replay_log.cc against the state machine of an older release, in
+# build/replay/COMMIT. Every release builds each folder in src/ that has a CMakeLists.txt, so the function extracts only
+# the layers that the program needs, and adds a folder for the program.
 build_replay_program() (
-  unpack_release "$1"
-  cd "build/released/$1" || exit
-  mkdir -p src/replay
+  mkdir -p "build/replay/$1/src/replay"
+  git archive "$1" CMakeLists.txt CMakePresets.json cmake proto src/base src/chat | tar -x -C "build/replay/$1"
+  cd "build/replay/$1" || exit
   echo "parley_program(replay_log SOURCES \"$REPO_ROOT/tests/chat/replay/replay_log.cc\" DEPENDS parley_chat)" \
     >src/replay/CMakeLists.txt
-  cmake --preset release -B build/replay -DCMAKE_CXX_FLAGS_PARLEY=-O0 -DBUILD_TESTING=OFF >/dev/null
-  ninja -C build/replay -j "$CPU_COUNT" replay_log
+  cmake --preset release -DCMAKE_CXX_FLAGS_PARLEY=-O0 -DBUILD_TESTING=OFF -DPARLEY_PRECOMPILE_HEADERS=OFF \
+    --no-warn-unused-cli >/dev/null
+  ninja -C build/release -j "$CPU_COUNT" replay_log
 )
 # Replays the recorded logs with each earlier release, in every state format that the release knows.
 soak_replay() {
-  local commit newest_format log format expected actual folder passed=0 failed=0
-  while read -r -u 3 commit newest_format; do
+  local release commit newest_format log format expected actual folder passed=0 failed=0
+  require_packages old_releases
+  for release in "${replayed_releases[@]}"; do
+    commit=${release%:*} newest_format=${release#*:}
     heading "replaying the recorded logs with the release $commit, up to state format $newest_format"
     build_replay_program "$commit"
-    folder=build/released/$commit/build/replay
+    folder=build/replay/$commit/build/release
     while read -r log format expected; do
       ((format <= newest_format)) || continue
       rm -f "$folder"/state.db*
@@ -253,7 +252,7 @@ soak_replay() {
         echo "FAILED: $commit replays $log in format $format to the hash $actual, but $expected is expected"
       fi
     done <tests/chat/replay/state_hashes.txt
-  done 3< <(releases_with_state_hashes)
+  done
   echo "$passed passed, $failed failed"
   ((passed > 0 && failed == 0))
 }
