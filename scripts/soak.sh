@@ -214,9 +214,9 @@ soak_upgrade() {
   PARLEY_RELEASED=$REPO_ROOT/build/released/$commit/build/release/parleyd run_cxx_soak upgrade 1
 }
 
-# The earlier releases that `./dev soak replay` builds, as COMMIT:FORMAT with the newest state format of each. The list
-# is not taken from docs/releases.md, because the last commit of the series 0.3 does not compile. Releases before state
-# format 2 compute no state hash.
+# The earlier releases that `./dev soak replay` builds, as COMMIT:FORMAT with the newest state format of each. The
+# commits are those in docs/releases.md, with two exceptions: bc351cd stands for the series 0.3, whose last commit does
+# not compile, and 031b96a stands for the series 0.7. The releases before state format 2 compute no state hash.
 replayed_releases=(50be34e:2 91f5c07:3 d3f51be:4 bc351cd:5 58b8e8a:6 348f67e:7 27df334:8 031b96a:9)
 
 # build_replay_program COMMIT: compiles replay_log.cc against the state machine of an older release, in

@@ -52,7 +52,8 @@ class CaRotation(RotationTest):
             interrupted.terminate()
             self.assertIn("rotate-ca --wait", interrupted.stderr.read())
         self.assertEqual(interrupted.returncode, 4)
-        wait_until((self.folder / "tls1/next-authority.pem").exists, "node 1 trusts the new CA")
+        wait_until(lambda: all((self.folder / f"tls{node}/next-authority.pem").exists() for node in (1, 2)),
+                   "nodes 1 and 2 trust the new CA")
         cluster.wait_for_log(3, "the CA rotation cannot continue on this node")
         cluster.stop(signal.SIGKILL)
         for node in (1, 2):

@@ -318,7 +318,8 @@ void add_existing_hook_commands(Command& hook, const HookArgsPtr& args) {
                       hook_description_option(args)};
   Command& enabling = add_command_for_one_hook(hook, args, "enable", "Enable a hook", set_hook_enabled<true>);
   Command& disabling = add_command_for_one_hook(
-      hook, args, "disable", "Disable a hook; it is normally not called later for messages sent meanwhile",
+      hook, args, "disable",
+      "Disable a hook; it normally never receives messages that are sent while it is disabled",
       set_hook_enabled<false>);
   add_command_for_one_hook(hook, args, "rotate",
                            "Replace a hook's secret URL or signing secret at once, and print the new one",

@@ -37,8 +37,8 @@ std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, 
     if (group.error().code != base::Code::not_found) {
       return std::unexpected(context_.fail(group.error()));
     }
-    error_prefix =
-        fmt::format("No group has that name ({}). The search for a room failed too: ", group.error().message);
+    error_prefix = fmt::format("Cannot find that group ({}). Looking for a room with that name also failed: ",
+                               group.error().message);
   }
   v1::GetRoomRequest request;
   request.set_name(name);

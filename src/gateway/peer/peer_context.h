@@ -44,7 +44,7 @@ struct PeerContext {
   // plaintext connection is never retired.
   [[nodiscard]] bool is_retired_ca(const std::string& fingerprint) const;
   // Decides whether to accept a peer's Hello, on an incoming or an outgoing connection. Returns the reason if
-  // the peer is rejected. The handler decides, unless a new node asks to join during a CA rotation.
+  // the peer is rejected. During a CA rotation, a new node is always rejected. Otherwise `handler` decides.
   [[nodiscard]] std::expected<void, std::string> admit(const node::Hello& peer) const;
   // These log a line unless it is in `logged_lines`, which is cleared when it grows too large.
   void warn_once(const std::string& message) { log_once({.text = message}); }

@@ -104,7 +104,7 @@ class MembershipManager {
     std::optional<EntryId> change;  // The entry that changes the configuration.
     std::optional<raft::Member> next_leader;
     bool is_wrong_node = false;  // The node to be added has rejected this node's Hello.
-    // What the operation last had to wait for. It is reported if the deadline passes before the start.
+    // Why the last attempt to start the operation failed. A timeout before the start reports this reason.
     std::optional<AdminRefusal> wait_reason;
   };
 

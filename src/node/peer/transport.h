@@ -32,8 +32,8 @@ struct PeerAddresses {
   // several entries without an id.
   base::NodeId id;
   std::vector<std::string> addresses;  // HOST:PORT, tried in this order.
-  // False if the node is dialled although it is not a member, as when an operator is adding it or it was
-  // removed. During a CA rotation, the transport refuses a peer with an empty log unless it is a member.
+  // False if this node has a configuration that lacks the peer's id, as while an operator is adding the peer.
+  // During a CA rotation, the transport refuses a peer with an empty log unless the peer is a member.
   bool is_member = true;
   bool operator==(const PeerAddresses&) const = default;
 };
@@ -51,8 +51,8 @@ enum class LinkLoss : std::uint8_t {
 class PeerHandler {
  public:
   virtual ~PeerHandler() = default;
-  // Called for every Hello on an incoming or outgoing connection. Returning an error rejects the peer: the
-  // transport sends the reason to the peer, closes the connection, and logs the reason once.
+  // Called for every Hello, except that of a new node during a CA rotation. Returning an error rejects the
+  // peer: the transport sends the reason to the peer, closes the connection, and logs the reason once.
   [[nodiscard]] virtual std::expected<void, std::string> on_hello(const Hello& hello) = 0;
   // Called when `peer` rejects this node's Hello, possibly on every connection attempt. `peer` is none if the
   // node was dialled without an id.
