@@ -10,6 +10,7 @@
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
+#include "cli/context/find_refusal.h"
 #include "cli/login/login_steps.h"
 
 namespace parley::cli {
@@ -175,8 +176,7 @@ ExitCode log_in_with_password(CliContext& context, const std::string& name) {
     return finish_login(context, complete_pending_login(context, *pending));
   }
   const ExitCode code = context.finish_write(outcome, print_login<v1::LogInResponse>);
-  if (const auto* const refused = std::get_if<client::Refused>(&outcome);
-      refused != nullptr && refused->error.reason == "PASSWORDS_DISABLED" && !context.json()) {
+  if (find_refusal(outcome, "PASSWORDS_DISABLED") != nullptr && !context.json()) {
     print_diagnostic(fmt::format("to use single sign-on, run: {} login --browser", context.command_prefix()));
   }
   return report_if_not_saved(context, saved, code);

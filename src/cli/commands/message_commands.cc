@@ -347,9 +347,8 @@ struct MessageIdsOptions {
 template <class Response>
 void add_ids_to_error(client::WriteOutcome<Response>& outcome, const MessageIdsOptions& options,
                       const char* not_found_text) {
-  auto* const refused = std::get_if<client::Refused>(&outcome);
-  if (refused != nullptr && refused->error.reason == "MESSAGES_NOT_FOUND") {
-    refused->error.message = fmt::format("{}: {}", not_found_text, id_list(options.ids));
+  if (base::Error* const error = find_refusal(outcome, "MESSAGES_NOT_FOUND")) {
+    error->message = fmt::format("{}: {}", not_found_text, id_list(options.ids));
   }
 }
 
