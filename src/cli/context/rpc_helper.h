@@ -20,7 +20,7 @@
 
 namespace parley::cli {
 
-// Tells the user what to do if a write that returns a new secret does not deliver that secret.
+// The advice that a command prints if its write returns a new secret, but the user does not receive it.
 struct SecretAdvice {
   std::string_view if_unknown;  // The outcome of the write is unknown.
   std::string_view if_lost;     // The write succeeded, but the secret could not be printed.
@@ -93,8 +93,8 @@ class RpcHelper {
     return code;
   }
   // Makes one of the writes that precede a command's last write, and returns the response without printing
-  // it. On failure, prints the error and returns the exit code. `advice` tells the user what to do if the
-  // outcome is unknown.
+  // it. On failure, prints the error and returns the exit code. If the outcome is unknown, the error also
+  // includes `advice`.
   template <class Response>
   std::expected<Response, ExitCode> write_step(const auto& request, std::string_view advice) {
     const client::WriteOutcome<Response> outcome = write_silently<Response>(request);

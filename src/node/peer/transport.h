@@ -32,7 +32,7 @@ struct PeerAddresses {
   // several entries without an id.
   base::NodeId id;
   std::vector<std::string> addresses;  // HOST:PORT, tried in this order.
-  // False if this node has a configuration that lacks the peer's id, as while an operator is adding the peer.
+  // Whether the peer is in this node's configuration. It is true for all peers if there is no configuration.
   // During a CA rotation, the transport refuses a peer with an empty log unless the peer is a member.
   bool is_member = true;
   bool operator==(const PeerAddresses&) const = default;

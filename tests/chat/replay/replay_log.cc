@@ -18,7 +18,8 @@
 namespace parley::chat {
 namespace {
 
-// The next two functions call the method under the name that it has in the release that is being compiled.
+// Two methods of StateMachine were renamed after release 0.1.4. bootstrap() and apply_no_op() call them under
+// whichever name exists.
 bool bootstrap(auto& machine) {
   // These are the values that ChatHarness uses.
   const base::ClusterId cluster{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};

@@ -76,7 +76,7 @@ TEST(Replay, EveryRecordedLogHasAnExpectedHash) {
   }
 }
 
-// A command counts even if the state machine refuses it.
+// This test checks only that each type of command occurs in a log, and not that the command succeeds there.
 TEST(Replay, EveryCommandIsInARecordedLog) {
   std::set<std::size_t> numbers;
   for (const ExpectedHash& expected : read_expected_hashes()) {
