@@ -5,6 +5,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <map>
+
 #include "node/log/timestamped_entry.h"
 #include "raft/codec.h"
 #include "tests/node/support/fake_log.h"
@@ -13,6 +15,7 @@ namespace parley::node::testing {
 namespace {
 
 using ::testing::Contains;
+using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::Not;
 using ::testing::Pair;
@@ -81,7 +84,12 @@ class FakePorts final : public CorePorts {
   [[nodiscard]] bool record_durable_positions(const std::vector<raft::DurablePosition>&) override {
     return true;
   }
-  void set_peers(std::vector<PeerAddresses> /*peers*/) override {}
+  void set_peers(std::vector<PeerAddresses> peers) override {
+    is_member_by_peer.clear();
+    for (const PeerAddresses& peer : peers) {
+      is_member_by_peer[peer.id.value()] = peer.is_member;
+    }
+  }
   void read_announced_addresses() override { ++address_reads; }
   void publish_status(NodeStatus published, std::int64_t /*wall_unix_ms*/, SteadyTime /*at*/) override {
     status = std::move(published);
@@ -108,6 +116,8 @@ class FakePorts final : public CorePorts {
   std::vector<base::NodeId> offered;
   // Pairs of the joining node's id and the id of the node to which its request was forwarded.
   std::vector<std::pair<std::uint32_t, std::uint32_t>> forwarded_joins;
+  // The flag PeerAddresses::is_member of each peer that the transport must dial, by node id.
+  std::map<std::uint32_t, bool> is_member_by_peer;
   raft::Index compaction_limit;  // The index up to which the log's retention limits allow compaction.
   raft::Index compacted;
   std::vector<base::Position> quarantined;
@@ -170,6 +180,12 @@ class CoreLoopTest : public ::testing::Test {
                  std::make_shared<Permits>(10),
                  now_};
 };
+
+TEST_F(CoreLoopTest, MarksAllPeersAsMembersWhileItHasNoConfiguration) {
+  run_iteration();
+  ASSERT_FALSE(ports_.is_bootstrapped);
+  EXPECT_THAT(ports_.is_member_by_peer, ElementsAre(Pair(2U, true), Pair(3U, true)));
+}
 
 // A peer's Hello makes this node offer entry 1 to that peer, but the Hello can arrive just before the link to
 // the peer accepts messages. The peer sends no second Hello, so this node must retry the offer by itself.
@@ -393,7 +409,7 @@ TEST_F(CoreLoopStateComparisonTest, DiscardsStateOnceIfMajorityHasOtherHash) {
   EXPECT_THAT(ports_.quarantined, IsEmpty()) << "the node has not reached that position yet";
   compute_own_hash(8);
   run_iteration();
-  EXPECT_THAT(ports_.quarantined, ::testing::ElementsAre(base::Position(40)));
+  EXPECT_THAT(ports_.quarantined, ElementsAre(base::Position(40)));
   EXPECT_THAT(ports_.status.alarm, IsEmpty()) << "the state has been repaired";
   now_ += std::chrono::seconds(1);
   run_iteration();
@@ -418,7 +434,6 @@ TEST_F(CoreLoopStateComparisonTest, OnlyRaisesAlarmWithoutMajority) {
 }
 
 TEST_F(CoreLoopStateComparisonTest, ResendsHashToSupportingPeersUntilTheyReport) {
-  using ::testing::ElementsAre;
   compute_own_hash(8);
   EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true))) << "node 3 runs an older release";
   now_ += std::chrono::seconds(2);
@@ -634,6 +649,36 @@ TEST_F(SingleNodeCoreLoopTest, ProposesStateComparisonOncePerDay) {
     }
     EXPECT_EQ(std::ranges::count_if(ports_.applied, is_comparison), days);
   }
+}
+
+// During a CA rotation, the transport refuses a peer with an empty log unless that peer is marked as a
+// member. A wiped member must be able to return then, but a new node must not be able to join.
+TEST_F(SingleNodeCoreLoopTest, MarksWipedMemberAsMemberButNotNodeThatIsBeingAdded) {
+  const auto deliver = [this](CoreEvent event) {
+    std::deque<CoreEvent> events;
+    events.push_back(std::move(event));
+    run_iteration(std::move(events));
+    for (int i = 0; i < 5; ++i) {
+      run_iteration();
+    }
+  };
+  const auto request_to_join = [&](const raft::Member& node) {
+    deliver(HelloReceived{.hello = {.self = node, .peer_address = "b:1", .peer_protocol = kPeerProtocol},
+                          .is_admitted = false});
+  };
+  request_to_join(member(2));
+  ASSERT_THAT(loop_.core().configuration().learners, ElementsAre(member(2)));
+  EXPECT_THAT(ports_.is_member_by_peer, ElementsAre(Pair(2U, true)));
+
+  deliver(PendingAdminOperation{.operation = AddNode{.id = base::NodeId(3), .peer_address = "c:1"},
+                                .deadline = now_ + std::chrono::minutes(1),
+                                .done = [](const AdminOutcome&) {}});
+  EXPECT_THAT(ports_.is_member_by_peer, ElementsAre(Pair(2U, true), Pair(3U, false)));
+
+  // Node 2 returns with an empty log, and therefore with a new incarnation.
+  request_to_join(member(2, 9));
+  ASSERT_THAT(loop_.core().configuration().learners, ElementsAre(member(2))) << "it is not replaced yet";
+  EXPECT_THAT(ports_.is_member_by_peer, ElementsAre(Pair(2U, true), Pair(3U, false)));
 }
 
 // The log of this core loop rejects proposals while an earlier entry is uncommitted.
