@@ -12,7 +12,7 @@ parley_test(node_unit_test
     log/cluster_clock_test.cc log/raft_log_test.cc
     membership/bootstrap_and_admission_test.cc membership/duplicate_process_guard_test.cc
     membership/join_address_test.cc membership/removed_member_test.cc
-    membership/rollback_detector_test.cc
+    membership/rollback_detector_test.cc membership/waiting_operation_test.cc
     peer/peer_codec_test.cc peer/peer_formats_test.cc
     requests/call_forwarding_test.cc requests/forwarded_call_server_test.cc requests/group_commit_test.cc
     requests/read_barrier_test.cc requests/write_forwarding_test.cc
