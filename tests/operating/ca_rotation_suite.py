@@ -61,7 +61,9 @@ class CaRotation(RotationTest):
         cluster.flags[4] = ["--tls", shutil.copytree(self.folder / "tls", self.folder / "early")]
         cluster.launch(4)
         cluster.wait_for_log(4, "the cluster's CA is being rotated; wait")
-        self.assertIn("NOT_REACHED", wait_until(lambda: self.try_to_add(cluster, 4), "the leader has tried to add node 4"))
+        refusal = wait_until(lambda: self.try_to_add(cluster, 4), "the leader has tried to add node 4")
+        self.assertIn("NOT_REACHED", refusal)
+        self.assertIn("CA is being rotated, wait until the rotation has finished", refusal)
         cluster.kill_node(4)
         self.assertIn("is being rotated", self.parley("cluster", "code", "tls1", code=1))
 

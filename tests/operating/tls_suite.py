@@ -169,7 +169,8 @@ class Tls(ProgramTest):
         join_token = self.parley("cluster", "code", "tls")
         self.assertIn("the token was not sent", join("second", foreign.peer[1], 1))
         self.assertIn("that is a client port", join("second", cluster.client[1], 1))
-        self.assertIn("already exists", join("foreign/tls", cluster.peer[1], 1))
+        self.assertRegex(join("foreign/tls", cluster.peer[1], 1),
+                         "already exists.*if no cluster or backup needs this CA any more, move all files out of foreign/tls ")
         self.assertIn(f"--join 127.0.0.1:{cluster.peer[1]}", join("second", cluster.peer[1], 0))
         self.assertEqual((self.folder / "second/authority.key").stat().st_mode & 0o777, 0o600)
         self.assertIn("valid once", join("third", cluster.peer[1], 1))

@@ -285,7 +285,9 @@ TEST_F(Bots, AnOpenRoomIsHiddenFromABotThatIsNotAMember) {
   expect_done<UpdateRoom>(bob_, open, NormalizedName{"open", "open"});
   const FileId file = upload(bob_);
   const MessageId message = post(bob_, {.room = open, .files = {file}});
-  EXPECT_EQ(try_post(bot_, {.room = open}).verdict, Verdict::no_such_room);
+  const CommandResult refused = try_post(bot_, {.room = open});
+  EXPECT_EQ(refused.verdict, Verdict::no_such_room);
+  EXPECT_THAT(to_error(refused).message, ::testing::HasSubstr("a bot sees only the rooms that it is in"));
   EXPECT_EQ(run_as<ChangeMessage>(bot_, message, MessageChange::pin).verdict, Verdict::no_such_message);
   EXPECT_EQ(run_as<SaveMessage>(bot_, message).verdict, Verdict::no_such_message);
 

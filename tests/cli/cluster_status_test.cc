@@ -1,0 +1,35 @@
+// Tests the note below the table of `parley cluster status`, which says how many voters may fail.
+#include "cli/cluster/cluster_status.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+
+namespace parley::cli {
+namespace {
+
+// Returns the note that node 1 prints for a cluster of three voters and one learner.
+std::string note_with_working_voters(std::uint32_t working_voters) {
+  v1::GetStatusResponse status;
+  status.set_node_id(1);
+  for (std::uint32_t id = 1; id <= 4; ++id) {
+    v1::Node& node = *status.add_nodes();
+    node.set_id(id);
+    node.set_suffrage(id == 4 ? v1::SUFFRAGE_LEARNER : v1::SUFFRAGE_VOTER);
+    node.set_healthy(id <= working_voters);
+  }
+  return format_status_table(status, {{1, status}}, false).back();
+}
+
+TEST(ClusterStatus, NoteSaysHowManyVotersMayFailOrThatTheMajorityIsLost) {
+  using ::testing::HasSubstr;
+  EXPECT_THAT(note_with_working_voters(3), HasSubstr("the chat survives the loss of 1 of the voters"));
+  EXPECT_THAT(note_with_working_voters(2), HasSubstr("the chat needs every working voter"));
+  EXPECT_THAT(note_with_working_voters(1),
+              HasSubstr("fewer than a majority of the voters are known to work"));
+}
+
+}  // namespace
+}  // namespace parley::cli
