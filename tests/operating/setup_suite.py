@@ -64,11 +64,11 @@ class Host:
                 select.select([process], [], [], TIMEOUT_S)
                 os.close(process)
 
-    def call(self, method, **fields):
+    def call(self, method, service="AccountService", token=None, **fields):
         trust = ssl.create_default_context(cafile=self.folder / "tls/authority.crt")
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=trust))
-        request = urllib.request.Request(f"https://localhost:{self.http}/parley.v1.AccountService/{method}", json.dumps(fields).encode(),
-                                         {"Content-Type": "application/json"})
+        request = urllib.request.Request(f"https://localhost:{self.http}/parley.v1.{service}/{method}", json.dumps(fields).encode(),
+                                         {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {}))
         try:
             with opener.open(request, timeout=TIMEOUT_S) as response:
                 return json.load(response)
@@ -390,6 +390,27 @@ class Setup(ProgramTest):
         self.assertEqual(people(), ["ann", "bob"])
         self.set_up(other, "--restore", "chat.backup", "--real", "--start-over")
         self.assertEqual((people(), len(list(other.data.glob("set-aside-*")))), (["ann"], 1))
+
+    def test_real_restore_warns_if_it_replaces_keys_that_it_cannot_decrypt(self):
+        first, other = self.first, self.host("other")
+        token = first.register("ann", self.set_up(first, *first.domain)["adminLink"])["token"]
+
+        def push_key(host):
+            return host.call("GetPushKey", service="PushService", token=token)["serverKey"]
+
+        def restore(host):
+            """Returns what the command has printed to standard error."""
+            done = self.run_program(BUILD / "parley", "setup", *host.flags, *host.domain, "--restore", "chat.backup", "--real", "--start-over")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return done.stderr
+
+        original_key = push_key(first)
+        self.parley("cluster", "backup", "chat.backup")
+        # The first machine still has the CA with which the keys were encrypted. The other machine creates a new CA.
+        self.assertNotIn("could not be decrypted", restore(first))
+        self.assertEqual(push_key(first), original_key)
+        self.assertRegex(restore(other), "warning: the keys .* could not be decrypted, and were replaced.*--backup-key-file")
+        self.assertNotEqual(push_key(other), original_key)
 
     def test_unreachable_acme_server_is_reported_and_the_chat_works(self):
         acme = ["--acme", f"https://127.0.0.1:{free_port()}/dir", "--redirect-port", free_port()]

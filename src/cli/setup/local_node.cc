@@ -7,6 +7,7 @@
 #include "base/os/file_descriptor.h"
 #include "cli/terminal/output.h"
 #include "client/admin_client.h"
+#include "health/delivery_diagnosis.h"
 
 namespace parley::cli::setup {
 namespace {
@@ -112,6 +113,19 @@ base::Result<bool> LocalNode::is_rehearsal() const {
   return call_local_node<v1::GetHealthResponse>(
       data_folder_, stop_, v1::GetHealthRequest(),
       [](const auto& health) { return health.restore_unconfirmed(); });
+}
+
+base::Result<bool> LocalNode::is_rehearsal_with_unreadable_keys() const {
+  // A rehearsal delivers nothing, so unreadable keys are the only error that it reports about push or
+  // webhooks (see health::diagnose_delivery()).
+  const auto is_delivery_error = [](const v1::Finding& finding) {
+    return finding.severity() == v1::SEVERITY_ERROR &&
+           (finding.subject() == health::kPushSubject || finding.subject() == health::kWebhooksSubject);
+  };
+  return call_local_node<v1::GetHealthResponse>(
+      data_folder_, stop_, v1::GetHealthRequest(), [&is_delivery_error](const auto& response) {
+        return response.restore_unconfirmed() && std::ranges::any_of(response.findings(), is_delivery_error);
+      });
 }
 
 base::Result<PublicCertificateState> LocalNode::public_certificate() const {

@@ -129,10 +129,25 @@ class Completion {
 
   base::Result<void> settle_restore() {
     if (request_.restore && request_.restore->is_real) {
-      return node_.confirm_restore();
+      return confirm_restore();
     }
     summary_.is_rehearsal = node_.is_rehearsal().value_or(request_.restore.has_value());
     return {};
+  }
+
+  // The confirmation replaces keys that the cluster cannot decrypt, and its response does not say so. This
+  // function therefore checks the keys beforehand. If that check fails, only the node's log has the warning.
+  base::Result<void> confirm_restore() {
+    const bool will_replace_keys = node_.is_rehearsal_with_unreadable_keys().value_or(false);
+    auto confirmed = node_.confirm_restore();
+    if (confirmed && will_replace_keys) {
+      reporter_.warn({"KEYS_REPLACED",
+                      "the keys for push, webhooks and logins could not be decrypted, and were replaced, so "
+                      "the secrets of outgoing hooks, authenticator apps and single sign-on must be set up "
+                      "again; to keep the old keys instead, restore again with --start-over, and either add "
+                      "--backup-key-file or put the old TLS folder back first"});
+    }
+    return confirmed;
   }
 
   base::Result<void> check_registration() {
