@@ -145,7 +145,8 @@ std::optional<int> run_until_stopped(const node::ChatNode& node, const Options& 
     }
   } else if (!options.join.empty() && at_start.nodes.size() == 1 && at_start.nodes.front().id == options.id) {
     spdlog::warn(
-        "ignoring --join: {} already contains a single-node cluster; to join another cluster, use a "
+        "ignoring --join: {} already contains a single-node cluster; if that is the chat that this node "
+        "should serve, as after a restore, remove the setting `join`; to join another cluster instead, use a "
         "different --data, or add --reset once to set the existing data aside",
         options.data_folder);
   }

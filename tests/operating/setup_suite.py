@@ -371,7 +371,7 @@ class Setup(ProgramTest):
         self.parley("cluster", "backup", "chat.backup")
         restore = [*other.domain, "--restore", first.folder / "backups"]
         self.assertIn("--rehearsal", self.refused(other, *restore, code=2))
-        self.assertIn("key", self.refused(other, *restore, "--real"))
+        self.assertIn("--backup-key-file FILE", self.refused(other, *restore, "--real"))
         restore += ["--backup-key-file", first.folder / "backup.key"]
         shown = self.run_on_terminal("rehearsal\n", *other.flags, *restore)
         self.assertRegex(shown, r"(?s)Reading the backup .*Restored: .*confirm-restore")
