@@ -18,7 +18,7 @@
 #include "operations/cluster/restore_guard.h"
 #include "operations/cluster/task.h"
 #include "operations/public_certificate/installer.h"
-#include "operations/public_certificate/schedule.h"
+#include "operations/public_certificate/renewal_schedule.h"
 #include "operations/public_certificate/settings.h"
 #include "operations/secrets/secret_records.h"
 #include "outbound/sender.h"

@@ -1,6 +1,6 @@
-// StepContext holds everything that one Step (see schedule.h) may use. A step sends a few requests to the
-// ACME server and edits `state`, which the task then saves. The node may crash before the save. So every step
-// must be safe to repeat, and a request may rely only on values that an earlier step has saved.
+// StepContext holds everything that one Step (see renewal_schedule.h) may use. A step sends a few requests to
+// the ACME server and edits `state`, which the task then saves. The node may crash before the save. So every
+// step must be safe to repeat, and a request may rely only on values that an earlier step has saved.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 #include "acme/client.h"
 #include "operations/cluster/cluster_access.h"
 #include "operations/public_certificate/node_survey.h"
-#include "operations/public_certificate/schedule.h"
+#include "operations/public_certificate/renewal_schedule.h"
 
 namespace parley::operations::public_certificate {
 

@@ -1,4 +1,4 @@
-#include "operations/public_certificate/schedule.h"
+#include "operations/public_certificate/renewal_schedule.h"
 
 #include <algorithm>
 #include <array>
