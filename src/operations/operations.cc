@@ -205,6 +205,7 @@ class Operations::Parts final : public service::OperationsApi {
       return to_response<v1::ConfirmRestoreResponse>(end_rehearsal(),
                                                      [this](auto& out, bool was_unconfirmed) {
                                                        wake_tasks();
+                                                       checks_.discard_cached_reports();
                                                        out.set_was_unconfirmed(was_unconfirmed);
                                                      });
     });

@@ -78,6 +78,11 @@ HealthChecks::PeerReports HealthChecks::recent_reports(const node::NodeStatus& s
   return cached_reports_;
 }
 
+void HealthChecks::discard_cached_reports() {
+  const std::scoped_lock lock(cache_mutex_);
+  cache_expires_at_ = {};
+}
+
 v1::GetHealthResponse HealthChecks::get_health() {
   const node::NodeStatus status = cluster_.status();
   v1::GetHealthResponse response;

@@ -25,6 +25,8 @@ class HealthChecks {
 
   [[nodiscard]] v1::GetHealthResponse get_health();
   [[nodiscard]] v1::CheckRestartResponse check_restart();
+  // Makes the next get_health() collect new reports, so that it shows the effect of an operator's command.
+  void discard_cached_reports();
 
  private:
   // The parts of a response that come from other nodes.
