@@ -234,6 +234,20 @@ TEST_F(SetupPlan, EncryptingLaterNeedsANewLocation) {
   EXPECT_TRUE(plan().creates_backup_key);
 }
 
+TEST_F(SetupPlan, RestoreWithAnotherKeyWarnsIfTheBackupLocationStays) {
+  carry_out();
+  request_.starts_over = true;
+  request_.files = {{"backup-key-file", "secret"}};
+  request_.restore = {.location = "/chat.backup"};
+  ASSERT_EQ(plan().warnings.size(), 1U);
+  EXPECT_THAT(plan().warnings.front().text, HasSubstr("a new key needs a new location in --backup-to"));
+  request_.restore = {.location = "/b"};
+  EXPECT_THAT(plan().warnings, IsEmpty()) << "the restore itself checks the key against this location";
+  request_.restore = {.location = "/chat.backup"};
+  request_.settings["backup-to"] = "/encrypted";
+  EXPECT_THAT(plan().warnings, IsEmpty());
+}
+
 TEST_F(SetupPlan, AnotherDomainNeedsStartOver) {
   carry_out();
   request_ = {.chat = *parse_chat_address("chat.lan")};

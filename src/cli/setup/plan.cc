@@ -311,15 +311,19 @@ base::Result<void> check_planned_settings(const Machine& machine, const Plan& pl
 
 // Checks a change of the backup encryption key while the backup location stays the same. All backups in one
 // location must use the same key, or all be unencrypted. So a newly generated key is refused, and a key that
-// the operator supplies causes a warning.
+// the operator supplies causes a warning. A restore is never refused for this reason, because getting the
+// chat back is more urgent than its next backup.
 base::Result<void> check_backup_key_change(const Request& request, const Machine& machine, Plan& plan) {
-  if (!machine.has_data || request.join || request.restore || !is_turned_on(plan.settings, "backup-to") ||
+  if (!machine.has_data || request.join || !is_turned_on(plan.settings, "backup-to") ||
       plan.changes.contains("backup-to") ||
       !plan.files.contains(value_of(plan.settings, "backup-key-file"))) {
     return {};
   }
   const std::string location = plan.settings.at("backup-to");
-  if (plan.creates_backup_key) {
+  if (request.restore && request.restore->location == location) {
+    return {};  // The restore itself checks the key against the backups in this location.
+  }
+  if (plan.creates_backup_key && !request.restore) {
     return refusal("BACKUP_KEY", location +
                                      " is in use for unencrypted backups; name a new, empty location for the "
                                      "encrypted ones with --backup-to");
