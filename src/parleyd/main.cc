@@ -145,8 +145,8 @@ std::optional<int> run_until_stopped(const node::ChatNode& node, const Options& 
     }
   } else if (!options.join.empty() && at_start.nodes.size() == 1 && at_start.nodes.front().id == options.id) {
     spdlog::warn(
-        "ignoring --join: {} already contains a single-node cluster; if that is the chat that this node "
-        "should serve, as after a restore, remove the setting `join`; to join another cluster instead, use a "
+        "ignoring --join (the setting `join`), because {} already contains a single-node cluster. To keep "
+        "this cluster, for example after a restore, remove that setting. To join another cluster, use a "
         "different --data, or add --reset once to set the existing data aside",
         options.data_folder);
   }

@@ -193,8 +193,8 @@ int restore(const Options& options) {
   }
   fmt::print(
       "Accounts, passwords and sessions have also returned to the time of the backup.\nNode "
-      "{} is now a single-node cluster with a new cluster id. Start it without --restore and --cluster, then "
-      "start the other nodes with --join and an empty data folder.\n{}",
+      "{} is now a single-node cluster with a new cluster id. Start it without --restore, --cluster and "
+      "--join, then start the other nodes with --join and an empty data folder.\n{}",
       options.id.value(), kConfirmationAdvice);
   return EXIT_SUCCESS;
 }

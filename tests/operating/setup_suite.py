@@ -407,9 +407,10 @@ class Setup(ProgramTest):
         original_key = push_key(first)
         self.parley("cluster", "backup", "chat.backup")
         # The first machine still has the CA with which the keys were encrypted. The other machine creates a new CA.
-        self.assertNotIn("could not be decrypted", restore(first))
+        self.assertNotIn("could not decrypt", restore(first))
         self.assertEqual(push_key(first), original_key)
-        self.assertRegex(restore(other), "warning: the keys .* could not be decrypted, and were replaced.*--backup-key-file")
+        self.assertRegex(restore(other), "warning: .* could not decrypt its keys .* created new ones.*--backup-key-file FILE")
+        self.assertNotRegex(self.parley("cluster", "doctor", "--data", other.data, code=None), "cannot decrypt|rehearsal")
         self.assertNotEqual(push_key(other), original_key)
 
     def test_unreachable_acme_server_is_reported_and_the_chat_works(self):

@@ -122,8 +122,8 @@ Result<ObjectCodec> ObjectCodec::unlock(const Descriptor& descriptor, std::strin
   base::ensure(sodium_init() >= 0, "libsodium must initialize");
   if (descriptor.is_encrypted && secret.empty()) {
     return fail(ErrorKind::wrong_key,
-                "its backups are encrypted; set backup-key-file to the file with their key, or add "
-                "--backup-key-file FILE");
+                "its backups are encrypted; give their key with --backup-key-file FILE, or with "
+                "backup-key-file in the settings file");
   }
   // A caller that has a key refuses an unencrypted repository. Otherwise anyone who can write to the location
   // could turn encryption off, or plant a forged backup.

@@ -135,17 +135,21 @@ class Completion {
     return {};
   }
 
-  // The confirmation replaces keys that the cluster cannot decrypt, and its response does not say so. This
-  // function therefore checks the keys beforehand. If that check fails, only the node's log has the warning.
+  // Confirming a restore replaces any keys that the cluster cannot decrypt, but the response does not report
+  // that. So this function first asks the node about its keys, in order to warn the operator. If that request
+  // fails, the restore is confirmed anyway, and only the node's log reports the replacement.
   base::Result<void> confirm_restore() {
     const bool will_replace_keys = node_.is_rehearsal_with_unreadable_keys().value_or(false);
     auto confirmed = node_.confirm_restore();
     if (confirmed && will_replace_keys) {
-      reporter_.warn({"KEYS_REPLACED",
-                      "the keys for push, webhooks and logins could not be decrypted, and were replaced, so "
-                      "the secrets of outgoing hooks, authenticator apps and single sign-on must be set up "
-                      "again; to keep the old keys instead, restore again with --start-over, and either add "
-                      "--backup-key-file or put the old TLS folder back first"});
+      reporter_.warn(
+          {"KEYS_REPLACED",
+           "the restored cluster could not decrypt its keys for push, webhooks and logins, and has created "
+           "new ones. Outgoing hooks need new secrets, and authenticator apps and single sign-on must be set "
+           "up again. To recover the old keys instead, run this command again with --start-over, which "
+           "discards what was written since this restore. Either add the original cluster's key with "
+           "--backup-key-file FILE and a new location with --backup-to, or first copy its TLS folder over " +
+               machine_.paths.tls});
     }
     return confirmed;
   }
