@@ -279,7 +279,7 @@ TEST_P(MainSuite, TypingReachesAWatchAtAnotherNode) {
   EXPECT_EQ(recorder.conversation, message->conversation_id());
 }
 
-// Fails if a case is added without being listed above.
+// A new case in all_cases() runs only if it has a PARLEY_MAIN_CASE line. Add that line, and raise this count.
 TEST(MainCases, ListsAllCases) { EXPECT_EQ(all_cases(CaseContext{}, "x").size(), 16U); }
 
 std::string name_of(const ::testing::TestParamInfo<MainSuite::ParamType>& dialect) {

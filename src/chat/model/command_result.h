@@ -150,8 +150,8 @@ struct CommandResult {
   std::int64_t session_expires_at_unix_ms = 0;
   Message message;                     // Set for SendMessage, without its MessageDetails and room name.
   std::vector<MessageId> message_ids;  // The messages that MarkRead or DeleteMessages applied to.
-  // The server's time, normally the command's wall time. A request id contains the time of its creation, so a
-  // client with a wrong clock uses this time for its next request id.
+  // A time that the cluster accepts in a new request id (see server_time_unix_ms() in store.h). A request id
+  // contains its creation time, so a client with a wrong clock builds its next id from this value.
   std::int64_t server_time_unix_ms = 0;
   RoomId room;  // The conversation that OpenGroup or LockForImport found or created.
   // Whether MarkActivityRead or UnlockAfterImport reached its limit of rows, and must be repeated to finish.

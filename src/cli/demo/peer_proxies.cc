@@ -20,8 +20,8 @@ namespace parley::demo {
 namespace {
 
 constexpr std::size_t kBuffer_bytes = 65'536;
-// How often the proxy checks whether a node has closed a connection that it opened while it was cut off from
-// the target node.
+// While two nodes are cut off from each other, a new connection between them waits at the proxy. This is how
+// often the proxy checks whether the dialling node has closed that connection.
 constexpr int kPollInterval_ms = 100;
 
 std::size_t index(int node) { return static_cast<std::size_t>(node - 1); }

@@ -653,7 +653,7 @@ TEST_F(SingleNodeCoreLoopTest, ProposesStateComparisonOncePerDay) {
 
 // During a CA rotation, the transport refuses a peer with an empty log unless that peer is marked as a
 // member. A wiped member must be able to return then, but a new node must not be able to join.
-TEST_F(SingleNodeCoreLoopTest, MarksWipedMemberAsMemberButNotNodeThatIsBeingAdded) {
+TEST_F(SingleNodeCoreLoopTest, WipedMemberCountsAsMemberButJoiningNodeDoesNot) {
   const auto deliver = [this](CoreEvent event) {
     std::deque<CoreEvent> events;
     events.push_back(std::move(event));
@@ -677,7 +677,8 @@ TEST_F(SingleNodeCoreLoopTest, MarksWipedMemberAsMemberButNotNodeThatIsBeingAdde
 
   // Node 2 returns with an empty log, and therefore with a new incarnation.
   request_to_join(member(2, 9));
-  ASSERT_THAT(loop_.core().configuration().learners, ElementsAre(member(2))) << "it is not replaced yet";
+  ASSERT_THAT(loop_.core().configuration().learners, ElementsAre(member(2)))
+      << "the old incarnation is still in the configuration";
   EXPECT_THAT(ports_.is_member_by_peer, ElementsAre(Pair(2U, true), Pair(3U, false)));
 }
 

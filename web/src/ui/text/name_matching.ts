@@ -57,7 +57,7 @@ export interface Selectable {
 
 // Returns the index of the choice that Enter would open. The first rule that applies decides:
 // 1. The choice that the user selected, even if the list has been reordered since.
-// 2. The choice whose name is exactly the pattern.
+// 2. The choice that is not `gone` and whose name equals the pattern, ignoring a leading @.
 // 3. The first choice, but only once the search has settled, because an exact match might still arrive.
 // Returns -1 if no rule applies.
 export function selectedIndex(
