@@ -410,7 +410,7 @@ class Setup(ProgramTest):
         self.assertNotIn("could not decrypt", restore(first))
         self.assertEqual(push_key(first), original_key)
         self.assertRegex(restore(other), "warning: .* could not decrypt its keys .* created new ones.*--backup-key-file FILE")
-        self.assertNotRegex(self.parley("cluster", "doctor", "--data", other.data, code=None), "cannot decrypt|rehearsal")
+        self.assertRegex(self.parley("cluster", "doctor", "--data", other.data, code=None), r"(?m)^ok +push ")
         self.assertNotEqual(push_key(other), original_key)
 
     def test_unreachable_acme_server_is_reported_and_the_chat_works(self):
