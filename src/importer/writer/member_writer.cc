@@ -50,10 +50,10 @@ Status MemberWriter::write(const Placement::Part& part) {
   if (!people) {
     return std::unexpected(people.error());
   }
-  // If a room is private or hides its past, it must not get people who may never have had access to some of
-  // its messages. Such messages may have come from a newer export, or may have been written in this chat
-  // after the import. An import is unfinished while the room is locked. It also counts as unfinished if it
-  // added none of these members and the room is not in use.
+  // A room that is private or hides its past gets new members only while its import is unfinished, and only
+  // if it has no message newer than this export's. Otherwise the new members could read messages that they
+  // never had access to, from a newer export or written here after the import. The import is unfinished if
+  // the room is still locked, or if none of these members has been added yet and the room is not in use.
   const bool has_newer_messages = part.target.newest_message_unix_ms > newest_message_unix_ms_;
   const bool is_unfinished =
       part.target.is_locked || (!part.target.is_in_use && people->size() == current.size());

@@ -77,7 +77,8 @@ class Speed(ProgramTest):
                 latencies_ms.append(1_000 * (time.monotonic() - sent_at))
 
             with sending_in_background(timed_send):
-                # The peak memory of a direct child would include this process's own memory, so GNU time starts the program.
+                # Measure the importer's peak memory with GNU time. If Python started the importer directly, the
+                # reported peak would include the memory of this Python process.
                 done = subprocess.run(["time", "-f", "%e %M", BUILD / "parley", "--json", "import", export, "--data",
                                        cluster.data_folder(leader)], capture_output=True, text=True, check=True)
         self.assertEqual(json.loads(done.stdout)["counts"]["messages"], count - count % len(ROOMS))
