@@ -141,6 +141,11 @@ Result<Repository> Repository::open(const RepositoryAccess& access, std::stop_to
 
 Result<Repository> Repository::open_for_writing(const RepositoryAccess& access, std::stop_token stop) {
   auto repository = open(access, stop);
+  if (!repository && repository.error().kind == ErrorKind::wrong_key) {
+    return fail(ErrorKind::wrong_key, repository.error().message +
+                                          "; set backup-key-file as it was when those backups were made, or "
+                                          "choose a new location with backup-to");
+  }
   if (!repository && repository.error().kind == ErrorKind::missing) {
     const auto codec = ObjectCodec::create(access.secret);
     if (!codec) {

@@ -126,6 +126,12 @@ RestoreOutcome restore_from_file(const Options& options) {
                               options.id);
 }
 
+std::string advice_for_wrong_key(const backup_repository::RepositoryAccess& access) {
+  return access.secret.empty()
+             ? "give their key with --backup-key-file FILE"
+             : "remove that setting for unencrypted backups, or give the right key for encrypted ones";
+}
+
 // Restores a scheduled backup from a folder or a bucket. The repository is opened first, so that a wrong key
 // or location does not even create the data folder.
 RestoreOutcome restore_from_repository(const Options& options) {
@@ -135,6 +141,9 @@ RestoreOutcome restore_from_repository(const Options& options) {
   const auto access = backup_repository::prepare_access(settings, client);
   const auto repository =
       access ? backup_repository::Repository::open(*access, {}) : std::unexpected(access.error());
+  if (access && !repository && repository.error().kind == backup_repository::ErrorKind::wrong_key) {
+    return std::unexpected(repository.error().message + "; " + advice_for_wrong_key(*access));
+  }
   const auto name = repository ? backup_repository::choose_backup(*repository, options.restore_name)
                                : std::unexpected(repository.error());
   if (!name) {

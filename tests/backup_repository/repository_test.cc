@@ -264,8 +264,7 @@ TEST_F(RepositoryTest, WrongKeyIsDetectedBeforeAnythingIsWritten) {
     EXPECT_THAT(outcome_of(write(tuesday)), HasSubstr("wrong key"));
     EXPECT_THAT(outcome_of(restore_fake_chat(access)), HasSubstr("wrong key"));
     access.secret.clear();
-    EXPECT_THAT(outcome_of(write(tuesday)),
-                HasSubstr("are encrypted; give their key with --backup-key-file"));
+    EXPECT_THAT(outcome_of(write(tuesday)), HasSubstr("are encrypted, but backup-key-file is not set"));
     EXPECT_TRUE(s3.objects == original);
   }
   access.secret = kSecret;

@@ -70,9 +70,11 @@ class BackupsInFolder(ScheduledBackupTest):
         self.start_chat_with_file()
         name = self.back_up_now()["lastGoodName"]
         (self.folder / "key").write_text("another key of enough length")
-        self.assertIn("wrong key", self.parley("cluster", "backups", "now", "--data", "n1", code=1))
-        self.assertIn("wrong key", self.restore("fresh", code=1))
-        self.assertIn("are encrypted", self.restore("fresh", code=1, access=[]))
+        # A new location helps only a command that writes backups, so the commands that read them give other advice.
+        self.assertRegex(self.parley("cluster", "backups", "now", "--data", "n1", code=1), "wrong key .* new location with backup-to")
+        self.assertRegex(self.restore("fresh", code=1), "wrong key for its backups; .* give the right key")
+        self.assertRegex(self.restore("fresh", code=1, access=[]), "are encrypted[^;]*; give their key with --backup-key-file FILE$")
+        self.assertRegex(self.backups("list", code=1), "wrong key for its backups; pass --backup-key-file FILE")
         (self.folder / "key").write_text("correct horse battery staple")
 
         blob = max(self.repository.glob("data/*/*"), key=lambda path: path.stat().st_size)

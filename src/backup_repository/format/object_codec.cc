@@ -121,25 +121,19 @@ Result<ObjectCodec> ObjectCodec::create(std::string_view secret) {
 Result<ObjectCodec> ObjectCodec::unlock(const Descriptor& descriptor, std::string_view secret) {
   base::ensure(sodium_init() >= 0, "libsodium must initialize");
   if (descriptor.is_encrypted && secret.empty()) {
-    return fail(ErrorKind::wrong_key,
-                "its backups are encrypted; give their key with --backup-key-file FILE, or with "
-                "backup-key-file in the settings file");
+    return fail(ErrorKind::wrong_key, "its backups are encrypted, but backup-key-file is not set");
   }
   // A caller that has a key refuses an unencrypted repository. Otherwise anyone who can write to the location
   // could turn encryption off, or plant a forged backup.
   if (!descriptor.is_encrypted && !secret.empty()) {
-    return fail(ErrorKind::wrong_key,
-                "its backups are not encrypted, but backup-key-file is set; leave that setting out to use "
-                "these backups, or choose a new location for encrypted ones");
+    return fail(ErrorKind::wrong_key, "its backups are not encrypted, but backup-key-file is set");
   }
   ObjectCodec codec(descriptor);
   if (const auto derived = codec.derive_keys(secret); !derived) {
     return std::unexpected(derived.error());
   }
   if (codec.descriptor_ != descriptor) {
-    return fail(ErrorKind::wrong_key,
-                "backup-key-file holds the wrong key for its backups; use the key that they were made with, "
-                "or choose a new location for a new key");
+    return fail(ErrorKind::wrong_key, "backup-key-file holds the wrong key for its backups");
   }
   return codec;
 }

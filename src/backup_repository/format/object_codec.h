@@ -37,7 +37,8 @@ class ObjectCodec {
  public:
   // Creates the codec for a new repository. An empty `secret` means no encryption.
   [[nodiscard]] static Result<ObjectCodec> create(std::string_view secret);
-  // For an existing repository. Fails with ErrorKind::wrong_key unless `secret` fits the descriptor.
+  // For an existing repository. Fails with ErrorKind::wrong_key unless `secret` fits the descriptor. The
+  // message names only the cause, because the remedy depends on whether the caller reads or writes backups.
   [[nodiscard]] static Result<ObjectCodec> unlock(const Descriptor& descriptor, std::string_view secret);
 
   [[nodiscard]] const Descriptor& descriptor() const { return descriptor_; }

@@ -31,10 +31,11 @@ ExitCode fail_with_repository_error(const CliContext& context, const backup_repo
     case ErrorKind::newer_format:
       return context.fail(base::refused(base::Code::data_loss, "BAD_BACKUP", error.message));
     case ErrorKind::wrong_key:
-      return context.fail(
-          base::refused(base::Code::permission_denied, "WRONG_BACKUP_KEY",
-                        error.message + " (this command takes the key from --backup-key-file, or else from "
-                                        "the settings file, which you can name with --config)"));
+      return context.fail(base::refused(
+          base::Code::permission_denied, "WRONG_BACKUP_KEY",
+          error.message + "; pass --backup-key-file FILE for encrypted backups, or --backup-key-file none "
+                          "for unencrypted ones. Without that flag, this command uses the key from the "
+                          "settings file, which you can name with --config"));
     default:
       return context.fail(
           base::refused(base::Code::failed_precondition, "BACKUP_STORE_FAILED", error.message));
