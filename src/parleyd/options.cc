@@ -190,9 +190,11 @@ Parsed<void> fill_join(const Settings& settings, Options& options) {
                                    " bootstraps a new one; use only one of them");
   }
   if (!settings.contains("id")) {
-    return setting_error(
-        join,
-        "requires --id; a node that has data keeps its id, and a new node needs one that no other node uses");
+    return setting_error(join,
+                         settings.contains("restore")
+                             ? "a restored node starts a new cluster and joins no other; remove this setting"
+                             : "requires --id; a node that has data keeps its id, and a new node needs one "
+                               "that no other node uses");
   }
   return {};
 }

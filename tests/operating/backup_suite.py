@@ -11,8 +11,8 @@ import sqlite3
 import subprocess
 import unittest
 
-from fixtures import (BUILD, PASSWORD, ROOT, TIMEOUT_S, ProgramTest, inbox, register, send, sending_in_background,
-                      wait_until, write)
+from fixtures import (BUILD, PASSWORD, ROOT, TIMEOUT_S, ProgramTest, free_port, inbox, register, send,
+                      sending_in_background, wait_until, write)
 
 
 class Backup(ProgramTest):
@@ -43,6 +43,20 @@ class Backup(ProgramTest):
         self.parley_despite_elections("--timeout", 60, "cluster", "verify", "--data", "new/n1")
         new.stop()
         old.stop()
+
+    def test_restore_advises_removing_a_leftover_join_setting(self) -> None:
+        old, new = self.cluster(1), self.cluster(1, "new")
+        old.start()
+        self.parley("cluster", "backup", "file", "--data", "n1")
+        old.stop()
+        join = ["--join", f"127.0.0.1:{free_port()}"]
+        self.assertIn("a restored node starts a new cluster and joins no other; remove this setting",
+                      self.command(BUILD / "parleyd", "--data", "new/n1", "--restore", "file", *join, code=2))
+        self.assertIn("Start it without --restore, --cluster and --join",
+                      self.command(BUILD / "parleyd", "--id", 2, "--data", "new/n2", "--restore", "file", *join))
+        new.start_node(2)  # The launcher passes --join to every node whose id exceeds the cluster's size.
+        new.wait_for_log(2, "To keep this cluster, for example after a restore, remove that setting.")
+        new.stop()
 
     def test_backup_without_majority_succeeds_and_is_marked_stale(self) -> None:
         cluster = self.cluster(2)
