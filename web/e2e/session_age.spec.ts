@@ -1,5 +1,7 @@
 // Tests of sessions that are no longer recent or have expired, against one node whose clock the tests advance.
-import { LoginService } from '../src/gen/parley/v1/on_demand_pb';
+import { createECDH, randomBytes } from 'node:crypto';
+
+import { LoginService, PushService } from '../src/gen/parley/v1/on_demand_pb';
 import { choose, expectAccessible, fill, press } from './support/actions';
 import { kPassword } from './support/api';
 import { ChatPage } from './support/chat_page';
@@ -58,6 +60,34 @@ test('an action continues after the user has entered the password again, and all
   await admin.send(ann.name, 'Still there?');
   await first.expectBodies(['Still there?']);
   await expect(first.composer).toHaveValue('Half a thought');
+});
+
+test('ending a session from the list of push devices asks for the password again', async ({
+  open,
+  person,
+  admin,
+  provider,
+}) => {
+  await admin.client(LoginService).setLoginPolicy({ maxSessionHours: 100 });
+  const ann = await person('ann');
+  const chat = await open({ as: ann });
+  // The node may call the provider's address, so it accepts that address as a push service. This test sends no push.
+  await ann.client(PushService).subscribePush({
+    endpoint: `${provider.issuer}/push`,
+    p256dh: createECDH('prime256v1').generateKeys('base64url'),
+    auth: randomBytes(16).toString('base64url'),
+    serverKey: (await ann.client(PushService).getPushKey({})).serverKey,
+    appUrl: `${chat.origin}/`,
+  });
+  const settings = await chat.openSettings();
+  const device = settings.getByRole('listitem').filter({ hasText: 'Through 127.0.0.1' });
+  await expect(device).toBeVisible();
+  clock.skipMinutes(16);
+  await device.getByRole('button', { name: 'End session' }).click();
+  await fill(chat.page, 'Password', kPassword);
+  await press(chat.page, 'Confirm');
+  await expect(settings).toContainText('No devices yet.');
+  await expect(ann.unread()).rejects.toThrow('unauthenticated');
 });
 
 test('a user with an old session sets up a newly required second factor only once', async ({

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import type { Push, PushDevice } from '../../model/contract/integrations';
 import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
 import { Entry, PagedList } from '../controls/paged_list';
+import { useRecentLogin } from '../login_methods/recent_login';
 import { useIntegrations } from '../state/use_integrations';
 import { useAction } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
@@ -51,6 +52,7 @@ export function PushSwitch({ disabled }: { readonly disabled: boolean }) {
 function DeviceList({ push, sessions }: { readonly push: Push; readonly sessions: SessionChanges }) {
   const { access } = useView().app;
   const { run, finishedCount, problem } = useAction();
+  const { guard, loginDialog } = useRecentLogin();
   const [status, setStatus] = useState('');
   const sendTest = ({ id }: PushDevice): void => {
     run(
@@ -61,8 +63,11 @@ function DeviceList({ push, sessions }: { readonly push: Push; readonly sessions
       () => setStatus("Test sent. If it doesn't appear, check the device's notification settings."),
     );
   };
+  // Ending a session may need a recent login. Single sign-on reloads the page, and `Sessions` in the settings
+  // dialog then resumes this action.
   const endSession = ({ sessionId }: PushDevice): void => {
-    run(() => access.endSessions(undefined, sessionId), sessions.changed);
+    const act = () => access.endSessions(undefined, sessionId);
+    run(() => guard(act, { name: 'end_sessions', argument: sessionId }), sessions.changed);
   };
   return (
     <>
@@ -90,6 +95,7 @@ function DeviceList({ push, sessions }: { readonly push: Push; readonly sessions
       />
       <p role="status">{status}</p>
       <ErrorNotice text={problem} />
+      {loginDialog}
     </>
   );
 }
