@@ -15,12 +15,27 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
+std::string name_of(RefusalKind kind) {
+  switch (kind) {
+    case RefusalKind::too_large:
+      return "too_large";
+    case RefusalKind::invalid_payload:
+      return "invalid_payload";
+    case RefusalKind::invalid_attachments:
+      return "invalid_attachments";
+    case RefusalKind::invalid_blocks:
+      return "invalid_blocks";
+    case RefusalKind::no_text:
+      return "no_text";
+  }
+  return "unknown";
+}
+
 // Returns the message's text, or a description of the refusal.
 std::string result_of(std::string_view body) {
   const auto message = read_message(body);
   return message ? with_visible_joiners(message->body.text)
-                 : std::to_string(message.error().http_status()) + " " +
-                       std::string(message.error().slack_word()) + ": " + message.error().explanation;
+                 : name_of(message.error().kind) + ": " + message.error().explanation;
 }
 
 std::string result_of_attachment(const std::string& members) {
@@ -58,17 +73,17 @@ TEST(IncomingWebhook, IsLenientAboutNullAndNumbers) {
 }
 
 TEST(IncomingWebhook, NamesTheCauseOfARefusal) {
-  EXPECT_THAT(result_of(" "), StartsWith("400 invalid_payload: The body is empty."));
+  EXPECT_THAT(result_of(" "), StartsWith("invalid_payload: The body is empty."));
   EXPECT_THAT(result_of("text=Hello"), HasSubstr("form with the field \"payload\""));
   EXPECT_THAT(result_of("[]"), HasSubstr("must be an object"));
   EXPECT_THAT(result_of("{\"text\": \"\xe4\"}"), HasSubstr("UTF-8"));
   EXPECT_THAT(result_of(R"({"text": 1e999})"), HasSubstr("number that is too large"));
   EXPECT_THAT(result_of(R"({"text": ["a"]})"), HasSubstr("must be a string"));
-  EXPECT_THAT(result_of(R"({"text": "a", "blocks": "[]"})"), StartsWith("400 invalid_blocks"));
-  EXPECT_THAT(result_of(R"({"attachments": {"text": "a"}})"), StartsWith("400 invalid_attachments"));
+  EXPECT_THAT(result_of(R"({"text": "a", "blocks": "[]"})"), StartsWith("invalid_blocks"));
+  EXPECT_THAT(result_of(R"({"attachments": {"text": "a"}})"), StartsWith("invalid_attachments"));
   EXPECT_THAT(
       result_of(R"({"text": " \n", "blocks": [{"type": "divider"}], "attachments": [{"color": "good"}]})"),
-      StartsWith("400 no_text"));
+      StartsWith("no_text"));
   EXPECT_THAT(result_of(R"({"text": "hunter2)"),
               ::testing::AllOf(HasSubstr("line 1, column 18"), HasSubstr("missing closing quote"),
                                ::testing::Not(HasSubstr("hunter2"))));
@@ -84,11 +99,11 @@ TEST(IncomingWebhook, EnforcesItsLimits) {
   EXPECT_THAT(result_of("payload=" + repeated("%5B", 300'000)), HasSubstr("nested more than 32 levels"));
   EXPECT_EQ(result_of(with_extra('"' + repeated("[,", kMaxPayloadValues) + '"')), "a");
   EXPECT_EQ(result_of(with_extra("[" + repeated("0,", kMaxPayloadValues) + "0]")),
-            "413 invalid_payload: The JSON has more than 50000 values.");
+            "too_large: The JSON has more than 50000 values.");
   std::string largest = with_extra("0");
   largest.resize(kMaxPayloadBytes, ' ');
   EXPECT_EQ(result_of(largest), "a");
-  EXPECT_THAT(result_of(largest + " "), StartsWith("413 invalid_payload: The body has 1048577 bytes"));
+  EXPECT_THAT(result_of(largest + " "), StartsWith("too_large: The body has 1048577 bytes"));
 }
 
 TEST(IncomingWebhook, CutsALongMessageVisibly) {
