@@ -84,7 +84,8 @@ void add_node_metrics(MetricSamples& out, const node::NodeStatus& status) {
             static_cast<double>(status.commit_index));
   out.gauge("parley_applied_index", "Index of the last log entry applied to this node's state.",
             static_cast<double>(status.applied_index));
-  out.gauge("parley_log_entries", "Number of entries in this node's log.",
+  out.gauge("parley_log_entries",
+            "Position of the last entry in this node's log. Compaction does not lower it.",
             static_cast<double>(status.log_entries));
   out.gauge("parley_writable", "1 if, as far as this node knows, a write sent to it now would be committed.",
             status.writable ? 1 : 0);
@@ -106,7 +107,8 @@ void add_node_metrics(MetricSamples& out, const node::NodeStatus& status) {
   }
   if (status.as_of.age_ms) {
     out.gauge("parley_majority_contact_age_seconds",
-              "Seconds since this node was last in contact with a majority.", *status.as_of.age_ms / 1000.0);
+              "Seconds since a majority last confirmed that this node's state is current.",
+              *status.as_of.age_ms / 1000.0);
   }
   out.counter("parley_acknowledged_writes_total",
               "Number of writes that this node has acknowledged since it started.",

@@ -71,7 +71,8 @@ std::string StatusReporter::trouble(SteadyTime now) const {
     return "this node cannot apply committed entries: " + sources_.health.apply.reason;
   }
   if (sources_.health.apply.needs_snapshot) {
-    return "this node's state is damaged and will be replaced by a snapshot from another node";
+    return "this node's state is damaged and will be replaced by a snapshot from another node; if the "
+           "cluster has no other node, restore a backup";
   }
   if (const std::string bootstrap_trouble = sources_.bootstrap.bootstrapper().problem();
       !bootstrap_trouble.empty()) {
