@@ -12,7 +12,7 @@
 namespace parley::blobs {
 namespace {
 
-// These limits bound the time and memory that a replay takes. The last batch may exceed them.
+// A journal accepts no further batch once it reaches either limit, which bounds the cost of replaying it.
 constexpr std::size_t kMaxJournalBlobs = 4'096;
 constexpr std::uint64_t kMaxJournalBytes = 16UL * 1024 * 1024;
 // From this many blobs on, a checkpoint syncs the whole file system instead of each file. That also writes

@@ -57,7 +57,7 @@ std::optional<ImportTarget> Store::import_target(const ConversationSelector& sel
   for (const Lane lane : room ? room_lanes() : all_direct_lanes()) {
     newest_id = std::max(newest_id, messages.last_below(id, lane, kMaxMessageId).value_or(MessageId()));
   }
-  // Imported messages always precede the others, so the newest message shows whether there are any others.
+  // Imported messages precede all messages sent in this chat. So if the newest one is imported, all are.
   const auto newest = messages.find(newest_id);
   const ImportLockRow lock = imports.find_lock(id).value_or(ImportLockRow());
   return ImportTarget{.id = id,

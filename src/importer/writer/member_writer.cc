@@ -53,7 +53,7 @@ Status MemberWriter::write(const Placement::Part& part) {
   // A room that is private or hides its past gets new members only while its import is unfinished, and only
   // if it has no message newer than this export's. Otherwise the new members could read messages that they
   // never had access to, from a newer export or written here after the import. The import is unfinished if
-  // the room is still locked, or if none of these members has been added yet and the room is not in use.
+  // the room is still locked, or if it is not in use and none of the exported members has been added yet.
   const bool has_newer_messages = part.target.newest_message_unix_ms > newest_message_unix_ms_;
   const bool is_unfinished =
       part.target.is_locked || (!part.target.is_in_use && people->size() == current.size());
