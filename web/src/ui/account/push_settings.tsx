@@ -3,13 +3,12 @@ import { useState } from 'preact/hooks';
 import type { Push, PushDevice } from '../../model/contract/integrations';
 import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
 import { Entry, PagedList } from '../controls/paged_list';
-import { useRecentLogin } from '../login_methods/recent_login';
 import { useIntegrations } from '../state/use_integrations';
 import { useAction } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 import { setNotifications } from './notification_prompt';
-import type { SessionChanges } from './session_list';
+import { useEndOwnSessions, type SessionChanges } from './session_list';
 
 function PushProgress({ push }: { readonly push: Push }) {
   const state = push.state.value;
@@ -50,9 +49,8 @@ export function PushSwitch({ disabled }: { readonly disabled: boolean }) {
 }
 
 function DeviceList({ push, sessions }: { readonly push: Push; readonly sessions: SessionChanges }) {
-  const { access } = useView().app;
   const { run, finishedCount, problem } = useAction();
-  const { guard, loginDialog } = useRecentLogin();
+  const { endOwnSessions, loginDialog } = useEndOwnSessions();
   const [status, setStatus] = useState('');
   const sendTest = ({ id }: PushDevice): void => {
     run(
@@ -63,11 +61,8 @@ function DeviceList({ push, sessions }: { readonly push: Push; readonly sessions
       () => setStatus("Test sent. If it doesn't appear, check the device's notification settings."),
     );
   };
-  // Ending a session may need a recent login. Single sign-on reloads the page, and `Sessions` in the settings
-  // dialog then resumes this action.
   const endSession = ({ sessionId }: PushDevice): void => {
-    const act = () => access.endSessions(undefined, sessionId);
-    run(() => guard(act, { name: 'end_sessions', argument: sessionId }), sessions.changed);
+    run(() => endOwnSessions(sessionId), sessions.changed);
   };
   return (
     <>

@@ -14,13 +14,23 @@ export interface SessionChanges {
   readonly changed: () => void;
 }
 
+// Returns `endOwnSessions`, which ends one of the user's sessions, or all other sessions if `id` is empty. The user
+// may have to log in again first, so the caller must render `loginDialog`. A login through single sign-on reloads
+// the page, after which the `Sessions` component repeats the request.
+export function useEndOwnSessions() {
+  const { access } = useView().app;
+  const { guard, loginDialog } = useRecentLogin();
+  const endOwnSessions = (id: string) =>
+    guard(() => access.endSessions(undefined, id), { name: 'end_sessions', argument: id });
+  return { endOwnSessions, loginDialog };
+}
+
 export function Sessions({ of, changes }: { readonly of?: Person; readonly changes?: SessionChanges }) {
   const { access, session } = useView().app;
   const { run, finishedCount, problem } = useAction();
-  const { guard, loginDialog } = useRecentLogin();
+  const { endOwnSessions, loginDialog } = useEndOwnSessions();
   const end = (id = ''): void => {
-    const act = () => access.endSessions(of, id);
-    run(of ? act : () => guard(act, { name: 'end_sessions', argument: id }), changes?.changed);
+    run(() => (of ? access.endSessions(of, id) : endOwnSessions(id)), changes?.changed);
   };
   useResumed('end_sessions', (id) => {
     if (!of) end(id);
