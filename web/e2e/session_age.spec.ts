@@ -71,7 +71,8 @@ test('ending a session from the list of push devices asks for the password again
   await admin.client(LoginService).setLoginPolicy({ maxSessionHours: 100 });
   const ann = await person('ann');
   const chat = await open({ as: ann });
-  // The node may call the provider's address, so it accepts that address as a push service. This test sends no push.
+  // The node refuses a subscription whose address it is not allowed to call. This test sends no push, so it borrows
+  // the address of the single sign-on provider, which is allowed.
   await ann.client(PushService).subscribePush({
     endpoint: `${provider.issuer}/push`,
     p256dh: createECDH('prime256v1').generateKeys('base64url'),

@@ -37,8 +37,8 @@ class ObjectCodec {
  public:
   // Creates the codec for a new repository. An empty `secret` means no encryption.
   [[nodiscard]] static Result<ObjectCodec> create(std::string_view secret);
-  // For an existing repository. Fails with ErrorKind::wrong_key unless `secret` fits the descriptor. The
-  // message names only the cause, because the remedy depends on whether the caller reads or writes backups.
+  // Creates the codec for an existing repository, or fails with ErrorKind::wrong_key if `secret` is not its
+  // key. The caller adds advice to that error, because the remedy differs for reading and writing backups.
   [[nodiscard]] static Result<ObjectCodec> unlock(const Descriptor& descriptor, std::string_view secret);
 
   [[nodiscard]] const Descriptor& descriptor() const { return descriptor_; }

@@ -71,7 +71,7 @@ class WriteForwarder {
   // Pairs each committed entry with the writer that is waiting for its result, if there is one.
   [[nodiscard]] std::vector<ApplyItem> attach_writers(std::vector<raft::Entry> committed);
   void tick(SteadyTime now);
-  // Fails the pending writes of this node's own clients, and tells other nodes to retry what they forwarded.
+  // Fails the pending writes of this node's own clients. Nodes that forwarded a write get a reply to retry.
   void stop();
 
   // Returns true if the forwarder holds no client write, whether local or forwarded by another node.

@@ -171,8 +171,8 @@ export class Conversations {
   apply(event: WatchResponse): boolean {
     this.#guard.recordEvent(event);
     if (event.event.case === 'message') {
-      // Skip an event that the last loaded response already includes. Applying the event again could bring back
-      // a message that has since been deleted.
+      // Skip an event that is already reflected in the list that was loaded from the node. Applying the event
+      // again could bring back a message that has since been deleted.
       if (!this.#guard.isLate(event)) this.addMessage(event.event.value);
       return false;
     }
