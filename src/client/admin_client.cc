@@ -13,7 +13,9 @@
 #include "base/threads/interruptible_sleep.h"
 #include "client/connection.h"
 #include "client/grpc_error.h"
+#include "client/request_id_field.h"
 #include "client/unary_call.h"
+#include "client/write_outcome_tracker.h"
 #include "parley/v1/api.grpc.pb.h"
 
 namespace parley::client {
@@ -61,10 +63,30 @@ AdminClient::~AdminClient() = default;
 AdminClient::AdminClient(AdminClient&&) noexcept = default;
 AdminClient& AdminClient::operator=(AdminClient&&) noexcept = default;
 
-std::optional<base::Error> AdminClient::invoke(const google::protobuf::Message& request,
-                                               google::protobuf::Message& response,
-                                               const AdminCallOptions& call) {
+UntypedOutcome AdminClient::write_into(google::protobuf::Message& response,
+                                       google::protobuf::Message& request, const AdminCallOptions& call) {
   const auto began = std::chrono::steady_clock::now();
+  RequestIdGenerator generator({});
+  RequestIdField request_id(request, generator);
+  WriteOutcomeTracker tracker(false, request_id.generated_unix_ms());
+  while (const auto failure = invoke(request, response, call, began)) {
+    // The tracker asks for a new id at most once, if this machine's clock is far from the cluster's time.
+    if (tracker.on_error(*failure) != RetryDecision::retry_with_new_id) {
+      if (tracker.is_unknown()) {
+        return Unknown{.error = tracker.error(), .request_id = request_id.value()};
+      }
+      return Refused{tracker.error()};
+    }
+    generator.set_server_time(failure->error.server_time_unix_ms);
+    request_id.generate();
+  }
+  return {};
+}
+
+std::optional<AttemptError> AdminClient::invoke(const google::protobuf::Message& request,
+                                                google::protobuf::Message& response,
+                                                const AdminCallOptions& call,
+                                                std::chrono::steady_clock::time_point began) {
   while (true) {
     grpc::ClientContext context;
     context.set_deadline(to_grpc_deadline(began + call.timeout));
@@ -73,10 +95,10 @@ std::optional<base::Error> AdminClient::invoke(const google::protobuf::Message& 
     if (status.ok()) {
       return std::nullopt;
     }
-    base::Error error = to_attempt_error(status, "the node").error;
-    if (std::chrono::steady_clock::now() + kAdminRetryPause > began + retry_period(error, call) ||
+    AttemptError failure = to_attempt_error(status, "the node");
+    if (std::chrono::steady_clock::now() + kAdminRetryPause > began + retry_period(failure.error, call) ||
         !base::sleep_unless_stopped(kAdminRetryPause, call.stop)) {
-      return error;
+      return failure;
     }
   }
 }

@@ -14,6 +14,7 @@
 #include <string>
 
 #include "base/error.h"
+#include "client/attempt_error.h"
 #include "client/write_outcome.h"
 #include "parley/v1/api.pb.h"
 
@@ -34,9 +35,21 @@ class AdminClient {
   AdminClient(AdminClient&&) noexcept;
   AdminClient& operator=(AdminClient&&) noexcept;
 
-  // write() and read() call any unary method of the API. The type of `request` selects the method.
+  // The next three functions call a unary method of the API. The type of `request` selects the method.
+  //
+  // write() generates a request id if the method takes one and the request's own is empty. If the outcome is
+  // unknown, the caller can retry safely with that id.
   template <class Response>
-  WriteOutcome<Response> write(const google::protobuf::Message& request, const AdminCallOptions& call) {
+  WriteOutcome<Response> write(auto request, const AdminCallOptions& call) {
+    Response response;
+    const UntypedOutcome outcome = write_into(response, request, call);
+    return with_response(outcome, std::move(response));
+  }
+  // Runs an admin operation, such as adding a node. The cluster does not store the results of admin
+  // operations, so they get no request id, and a retry would run as a new operation.
+  template <class Response>
+  WriteOutcome<Response> run_operation(const google::protobuf::Message& request,
+                                       const AdminCallOptions& call) {
     auto result = read<Response>(request, call);
     if (result) {
       return Done<Response>{*std::move(result)};
@@ -49,8 +62,8 @@ class AdminClient {
   template <class Response>
   base::Result<Response> read(const google::protobuf::Message& request, const AdminCallOptions& call) {
     Response response;
-    if (auto error = invoke(request, response, call)) {
-      return std::unexpected(*std::move(error));
+    if (auto failure = invoke(request, response, call, std::chrono::steady_clock::now())) {
+      return std::unexpected(std::move(failure->error));
     }
     return response;
   }
@@ -62,9 +75,13 @@ class AdminClient {
                              const std::function<base::Result<void>(const v1::BackupResponse&)>& on_piece);
 
  private:
-  // Makes a unary call, with the retries described above. Returns nullopt on success.
-  std::optional<base::Error> invoke(const google::protobuf::Message& request,
-                                    google::protobuf::Message& response, const AdminCallOptions& call);
+  UntypedOutcome write_into(google::protobuf::Message& response, google::protobuf::Message& request,
+                            const AdminCallOptions& call);
+  // Makes a unary call, with the retries described above. `call.timeout` counts from `began`. Returns nullopt
+  // on success.
+  std::optional<AttemptError> invoke(const google::protobuf::Message& request,
+                                     google::protobuf::Message& response, const AdminCallOptions& call,
+                                     std::chrono::steady_clock::time_point began);
 
   struct Transport;
   explicit AdminClient(std::unique_ptr<Transport> transport);

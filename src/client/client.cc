@@ -13,11 +13,11 @@
 
 #include "base/ensure.h"
 #include "base/limits.h"
-#include "base/request_id.h"
 #include "base/request_too_large.h"
 #include "base/threads/interruptible_sleep.h"
 #include "client/client_impl.h"
 #include "client/grpc_error.h"
+#include "client/request_id_field.h"
 #include "client/unary_call.h"
 
 namespace parley::client {
@@ -187,25 +187,15 @@ bool Client::Impl::wait_for_retry(const FailoverState& failover, const CallOptio
 }
 
 UntypedOutcome Client::Impl::write(Message& request, Message& response, const CallOptions& call) {
-  const auto* const id_field = request.GetDescriptor()->FindFieldByName("request_id");
-  std::string request_id = id_field != nullptr ? request.GetReflection()->GetString(request, id_field) : "";
-  const auto make_id = [&] {
-    request_id = request_ids_.generate();
-    request.GetReflection()->SetString(&request, id_field, request_id);
-  };
-  std::optional<std::int64_t> own_id_unix_ms;
-  if (id_field != nullptr && request_id.empty()) {
-    make_id();
-    own_id_unix_ms = base::parse_request_id(request_id)->unix_ms();
-  }
+  RequestIdField request_id(request, request_ids_);
   if (auto refusal = check_request_size(request)) {
     if (!call.previously_unknown) {
       return Refused{*std::move(refusal)};
     }
     refusal->outcome = base::Outcome::unknown;  // The earlier call with this request id is still unresolved.
-    return Unknown{.error = *std::move(refusal), .request_id = request_id};
+    return Unknown{.error = *std::move(refusal), .request_id = request_id.value()};
   }
-  WriteOutcomeTracker tracker(call.previously_unknown, own_id_unix_ms);
+  WriteOutcomeTracker tracker(call.previously_unknown, request_id.generated_unix_ms());
   FailoverState failover = new_failover_state(call);
   while (true) {
     const auto failure = run_attempt(failover, call, request, response);
@@ -235,12 +225,12 @@ UntypedOutcome Client::Impl::write(Message& request, Message& response, const Ca
         !wait_for_retry(failover, call, tracker.error())) {
       break;
     }
-    if (id_field != nullptr && next == RetryDecision::retry_with_new_id) {
-      make_id();
+    if (next == RetryDecision::retry_with_new_id) {
+      request_id.generate();
     }
   }
   if (tracker.is_unknown()) {
-    return Unknown{.error = failover.error_to_report(tracker.error()), .request_id = request_id};
+    return Unknown{.error = failover.error_to_report(tracker.error()), .request_id = request_id.value()};
   }
   return Refused{failover.error_to_report(tracker.error())};
 }

@@ -29,7 +29,7 @@ parley_test(parley_cli_contract_test
 add_dependencies(parley_cli_contract_test parley)
 
 parley_test(parley_cli_cluster_test
-  SOURCES cluster_commands_test.cc
+  SOURCES admin_socket_writes_test.cc cluster_commands_test.cc
   DEPENDS parley_cli_runner parley_gateway parley_test_service)
 add_dependencies(parley_cli_cluster_test parley)
 

@@ -4,16 +4,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <memory>
 #include <mutex>
 #include <string>
 #include <vector>
 
-#include "gateway/admin_socket.h"
-#include "gateway/gateway.h"
-#include "gateway/monitoring/metrics.h"
-#include "tests/cli/cli_runner.h"
-#include "tests/service/api.h"
+#include "tests/cli/admin_socket_fixture.h"
 
 namespace parley::testing {
 namespace {
@@ -23,17 +18,9 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-class CliCluster : public ::testing::Test {
+class CliCluster : public AdminSocketFixture {
  protected:
   CliCluster() {
-    auto server =
-        gateway::Gateway::listen({.listen = {"127.0.0.1", 0}, .clients = {}, .advertise = {}, .limits = {}});
-    EXPECT_TRUE(server);
-    server_ = *std::move(server);
-    server_->serve(*api_.service, api_.node, metrics_);
-    auto admin = gateway::AdminSocket::listen(folder_.path().string(), *server_);
-    EXPECT_TRUE(admin);
-    admin_ = *std::move(admin);
     api_.node.set_admin_handler([this](const node::AdminOperation& operation) {
       const std::scoped_lock lock(mutex_);
       operations_.push_back(operation);
@@ -43,19 +30,13 @@ class CliCluster : public ::testing::Test {
 
   [[nodiscard]] CliResult run(std::vector<std::string> arguments) const {
     arguments.insert(arguments.begin(), "cluster");
-    arguments.insert(arguments.end(), {"--data", folder_.path().string()});
-    return CliRunner("").run(arguments);
+    return run_as_operator(std::move(arguments));
   }
   void set_outcome(node::AdminOutcome outcome) {
     const std::scoped_lock lock(mutex_);
     outcome_ = std::move(outcome);
   }
 
-  test::Api api_;
-  TempFolder folder_;
-  gateway::Metrics metrics_{"test"};
-  std::unique_ptr<gateway::Gateway> server_;
-  std::unique_ptr<gateway::AdminSocket> admin_;
   std::mutex mutex_;
   std::vector<node::AdminOperation> operations_;
   node::AdminOutcome outcome_ = node::MembersChanged{base::Position(12)};
@@ -134,7 +115,7 @@ TEST_F(CliCluster, ExitCodeDistinguishesRefusedUnavailableAndUnknown) {
   set_outcome(node::AdminOutcomeUnknown{});
   const auto unknown = run({"remove", "3", "--force"});
   EXPECT_EQ(unknown.exit_code, 4);
-  EXPECT_THAT(unknown.err, HasSubstr("outcome unknown"));
+  EXPECT_THAT(unknown.err, AllOf(HasSubstr("outcome unknown"), HasSubstr("parley cluster status")));
   EXPECT_EQ(operations_.back(), (node::AdminOperation(node::RemoveNode{base::NodeId(3), true})));
 }
 

@@ -43,12 +43,13 @@ ExitCode run_admin_operation(CliContext& context, const ClusterArgs& args, const
     return admin.error();
   }
   Progress progress(progress_text);
-  const auto outcome = admin->write<Response>(
+  const auto outcome = admin->run_operation<Response>(
       request,
       {.timeout = context.timeout(), .stop = context.call_options(progress).stop, .waits_for_leader = true});
   progress.end();
   return context.finish_write(
-      outcome, [&format_response](const Response& response) { print_line(format_response(response)); });
+      outcome, [&format_response](const Response& response) { print_line(format_response(response)); },
+      "run `parley cluster status` to see whether the change was made");
 }
 
 ExitCode add_node(CliContext& context, const ClusterArgs& args) {
@@ -171,7 +172,7 @@ ExitCode verify_cluster(CliContext& context, const ClusterArgs& args) {
   Progress progress("comparing the nodes' states");
   const client::AdminCallOptions call{
       .timeout = context.timeout(), .stop = context.call_options(progress).stop, .waits_for_leader = true};
-  const auto outcome = admin->write<v1::VerifyNodesResponse>(v1::VerifyNodesRequest(), call);
+  const auto outcome = admin->run_operation<v1::VerifyNodesResponse>(v1::VerifyNodesRequest(), call);
   const auto* const done = std::get_if<client::Done<v1::VerifyNodesResponse>>(&outcome);
   const auto files =
       done != nullptr ? verify_files(*admin, call, done->response, progress) : v1::VerifyFilesResponse();

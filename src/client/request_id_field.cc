@@ -1,0 +1,30 @@
+#include "client/request_id_field.h"
+
+#include <utility>
+
+#include "base/ensure.h"
+#include "base/request_id.h"
+
+namespace parley::client {
+
+RequestIdField::RequestIdField(google::protobuf::Message& request, RequestIdGenerator& generator)
+    : request_(request),
+      generator_(generator),
+      field_(request.GetDescriptor()->FindFieldByName("request_id")) {
+  if (field_ != nullptr && value().empty()) {
+    generate();
+  }
+}
+
+std::string RequestIdField::value() const {
+  return field_ != nullptr ? request_.GetReflection()->GetString(request_, field_) : "";
+}
+
+void RequestIdField::generate() {
+  base::ensure(field_ != nullptr, "only a request with the field request_id can get an id");
+  std::string id = generator_.generate();
+  generated_unix_ms_ = base::parse_request_id(id)->unix_ms();
+  request_.GetReflection()->SetString(&request_, field_, std::move(id));
+}
+
+}  // namespace parley::client
