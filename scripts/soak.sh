@@ -30,8 +30,8 @@ Repeated and sanitized test runs
   tsan                      run the tests of the log and the node under ThreadSanitizer; do so after changing threads
 
 Faults on real processes
-  faults [N]                damage files on a minority and cut the power, N times each; report any loss (default 3)
-  history [N]               check linearizability through N rounds of faults and membership changes (default 200)
+  faults [N]                damage files on a minority and cut the power, N times each (default 3; needs root)
+  history [N]               check linearizability in N rounds of faults and member changes (default 200; needs root)
   members [N]               replace all members N times under load; report the gaps between sends (default 10)
   file_membership [N]       check N files while nodes are wiped, replaced, added and removed (default 5,000)
   steady [SECONDS [N]]      send from N clients to three nodes on one disk; fail on any election (default 600 and 64)
