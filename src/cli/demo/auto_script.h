@@ -1,5 +1,5 @@
-// Script schedules the actions of `parley demo --auto`. Each action becomes due once the cluster has been
-// stable for a while after the previous action. The caller passes in the time.
+// Script schedules the actions of `parley demo --auto`. An action becomes due when the cluster has been
+// stable for a while since the previous action, or else after a timeout. The caller passes in the time.
 #pragma once
 
 #include <chrono>

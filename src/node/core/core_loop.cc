@@ -435,7 +435,7 @@ void CoreLoop::update_space_levels() {
   disk_quota_.set_majority_level(disk_quota_.majority_level(log_.core()));
   update_write_space_level();
   snapshot_manager_.set_space_level(disk_quota_.own_level());
-  membership_manager_.set_healthy(
+  membership_manager_.set_has_space_and_intact_state(
       self_.id, disk_quota_.own_level() < SpaceLevel::critical && !health_.apply.needs_snapshot);
 }
 

@@ -20,7 +20,8 @@ void HeartbeatReports::attach(RaftMessage& out, SteadyTime now) {
 void HeartbeatReports::on_message(const raft::Member& from, const RaftMessage& message, SteadyTime now) {
   if (std::holds_alternative<raft::HeartbeatResponse>(message.message.body)) {
     disk_quota_.on_peer_report(from, message.space_level);
-    membership_.set_healthy(from.id, message.space_level < SpaceLevel::critical && !message.is_ineligible);
+    membership_.set_has_space_and_intact_state(
+        from.id, message.space_level < SpaceLevel::critical && !message.is_ineligible);
     membership_.set_eligible(from.id, !message.is_ineligible);
     if (message.wall_unix_ms != 0 && raft::is_voter(log_.core().configuration(), from)) {
       clock_.record_voter_wall_time(from.id, message.wall_unix_ms, now);

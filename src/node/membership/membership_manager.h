@@ -55,7 +55,7 @@ class MembershipManager {
                                                   SteadyTime now);
   // Records whether a node, which may be this one, has enough free space and a usable state. A peer must also
   // report that it is eligible to lead.
-  void set_healthy(base::NodeId id, bool is_healthy) { candidacies_[id].is_sound = is_healthy; }
+  void set_has_space_and_intact_state(base::NodeId id, bool value) { candidacies_[id].is_sound = value; }
   // Records the format of this node's state. Any format after the first proves that all members can read the
   // list of removed members.
   void set_state_format(chat::StateFormat format) { state_format_ = format; }

@@ -1,6 +1,6 @@
 // LeaderEligibility decides whether this node's disk and state machine are healthy enough for it to lead
 // (docs/protocol.md, rules 11 and 16). An ineligible node does not campaign, and if it is the leader,
-// MembershipPolicy hands leadership over.
+// MembershipPolicy hands leadership over. A lack of free space is handled by MembershipPolicy alone.
 //
 // A disk is stalled while an unfinished log write is older than half an election timeout. A stall makes a
 // follower ineligible at once. It makes a leader ineligible only if the other disks are doing better (see

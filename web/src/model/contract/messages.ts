@@ -188,7 +188,7 @@ export interface Timeline {
   remove(keys: readonly string[]): Promise<Outcome>; // Deletes messages for this account only.
   // Reports messages that are visible in a focused window. Pass only the messages that have `unread` or
   // `unreadActivity` set. They are marked as read in batches, unless the setting "Mark messages as read" is
-  // off or reading is paused.
+  // off or reading is paused (see `isReadingPaused`).
   markSeen(ids: readonly bigint[]): void;
   markAllSeen(): void; // Treats all unseen messages as seen.
   readonly draft: Signal<string>; // Saved per conversation or thread. It survives reloads, and tabs share it.
