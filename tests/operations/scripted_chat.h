@@ -89,21 +89,22 @@ class ScriptedChat final : public ChatAccess {
 
   [[nodiscard]] std::vector<base::Result<Due>> find_due(
       const std::vector<delivery::Attempt>& attempts) override {
-    std::vector<base::Result<Due>> dues;
+    std::vector<base::Result<Due>> due_items;
     for (const delivery::Attempt& attempt : attempts) {
       const chat::MessageId id = attempt.notices.front().newest.front();
       const chat::Message& message = *std::ranges::find(messages_, id, &chat::Message::id);
       if (is_state_unreadable) {
-        dues.emplace_back(std::unexpected(base::refused(base::NodeProblem::state_unreadable, "No state.")));
+        due_items.emplace_back(
+            std::unexpected(base::refused(base::NodeProblem::state_unreadable, "No state.")));
       } else if (is_everything_read) {
-        dues.emplace_back(Due());
+        due_items.emplace_back(Due());
       } else if (receiver.kind == chat::ReceiverKind::push) {
-        dues.emplace_back(Due(chat::DuePush{.subscription = subscription, .message = message}));
+        due_items.emplace_back(Due(chat::DuePush{.subscription = subscription, .message = message}));
       } else {
-        dues.emplace_back(Due(chat::DueCall{.hook = hook, .message = message}));
+        due_items.emplace_back(Due(chat::DueCall{.hook = hook, .message = message}));
       }
     }
-    return dues;
+    return due_items;
   }
 
   [[nodiscard]] std::vector<chat::AccountId> online_members(chat::AccountId /*author*/,

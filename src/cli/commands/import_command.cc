@@ -59,7 +59,7 @@ std::expected<std::unique_ptr<NodeDestination>, ExitCode> connect_for_import(con
       *std::move(admin),
       NodeDestination::Options{
           .data_folder = folder,
-          .patience = context.is_timeout_given() ? context.timeout() : std::chrono::minutes(1),
+          .retry_period = context.is_timeout_given() ? context.timeout() : std::chrono::minutes(1),
           .on_retry = [&progress] { progress.set_text("waiting for the cluster"); }});
 }
 

@@ -40,10 +40,10 @@ template <class Response>
 importer::Result<Response> NodeDestination::call(const google::protobuf::Message& request,
                                                  std::optional<Response> if_unimplemented) {
   constexpr std::chrono::milliseconds kPause{100};
-  const auto deadline = std::chrono::steady_clock::now() + options_.patience;
+  const auto deadline = std::chrono::steady_clock::now() + options_.retry_period;
   while (true) {
     auto response = current_connection()->read<Response>(
-        request, {.timeout = std::min(options_.patience, client::AdminCallOptions().timeout)});
+        request, {.timeout = std::min(options_.retry_period, client::AdminCallOptions().timeout)});
     if (response) {
       return *std::move(response);
     }

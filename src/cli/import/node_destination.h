@@ -24,8 +24,8 @@ class NodeDestination final : public importer::Destination {
 
   struct Options {
     std::string data_folder;
-    std::chrono::milliseconds patience{};  // How long a call is retried.
-    std::function<void()> on_retry;        // Must be thread-safe.
+    std::chrono::milliseconds retry_period{};  // How long a call is retried.
+    std::function<void()> on_retry;            // Must be thread-safe.
   };
 
   NodeDestination(client::AdminClient admin, Options options);
@@ -47,7 +47,7 @@ class NodeDestination final : public importer::Destination {
 
  private:
   [[nodiscard]] std::shared_ptr<client::AdminClient> current_connection();
-  // Makes one call, and retries it after temporary errors until Options::patience has passed. If the node
+  // Makes one call, and retries it after temporary errors until Options::retry_period has passed. If the node
   // lacks the method, returns `if_unimplemented` when it is given, and otherwise an error.
   template <class Response>
   Result<Response> call(const google::protobuf::Message& request,

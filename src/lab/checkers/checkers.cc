@@ -176,17 +176,17 @@ std::optional<Violation> check_no_stale_read(const History& history) {
   return std::nullopt;
 }
 
-std::optional<std::string> explain_surplus(const ServerState& richer, const ServerState& poorer) {
-  const std::vector<std::string> more = texts_of(richer.messages);
-  const std::vector<std::string> fewer = texts_of(poorer.messages);
+std::optional<std::string> explain_surplus(const ServerState& with_more, const ServerState& with_fewer) {
+  const std::vector<std::string> more = texts_of(with_more.messages);
+  const std::vector<std::string> fewer = texts_of(with_fewer.messages);
   for (const std::string& text : more) {
     if (std::ranges::count(more, text) <= std::ranges::count(fewer, text)) continue;
     if (lists(fewer, text)) {
-      return fmt::format("server {} has more copies of \"{}\" than server {}", richer.id.value(), text,
-                         poorer.id.value());
+      return fmt::format("server {} has more copies of \"{}\" than server {}", with_more.id.value(), text,
+                         with_fewer.id.value());
     }
-    return fmt::format("server {} has \"{}\" and server {} does not", richer.id.value(), text,
-                       poorer.id.value());
+    return fmt::format("server {} has \"{}\" and server {} does not", with_more.id.value(), text,
+                       with_fewer.id.value());
   }
   return std::nullopt;
 }

@@ -43,7 +43,7 @@ Finding describe_move(std::string description) {
                        "keep all nodes running; parley cluster file-store --wait follows the move");
 }
 
-Finding describe_resting_place(FilePlace place, const MemberReports& reports, bool is_rehearsal) {
+Finding describe_current_place(FilePlace place, const MemberReports& reports, bool is_rehearsal) {
   const bool is_store = place == FilePlace::store;
   const FilePlace other = is_store ? FilePlace::nodes : FilePlace::store;
   const std::string kept = is_store ? "files are kept in the file store" : "files are kept on the nodes";
@@ -99,7 +99,7 @@ Finding describe_phase(const node::FileStorageRecord& record, const MemberReport
     case node::FilePhase::freeing:
       return describe_freeing(reports);
     case node::FilePhase::in_store:
-      return describe_resting_place(FilePlace::store, reports, is_rehearsal);
+      return describe_current_place(FilePlace::store, reports, is_rehearsal);
     case node::FilePhase::copying_back:
       return describe_move(fmt::format("copying the files to the nodes: {}% done", percent));
     case node::FilePhase::emptying:
@@ -107,7 +107,7 @@ Finding describe_phase(const node::FileStorageRecord& record, const MemberReport
           "deleting this cluster's objects from the file store, after a safety delay of about a minute");
   }
   if (record.inherited_folders.empty()) {
-    return describe_resting_place(FilePlace::nodes, reports, is_rehearsal);
+    return describe_current_place(FilePlace::nodes, reports, is_rehearsal);
   }
   return store_finding(
       Health::warning,

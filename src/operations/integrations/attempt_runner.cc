@@ -95,8 +95,9 @@ void AttemptRunner::start(const std::vector<delivery::Attempt>& attempts) {
   if (attempts.empty()) {
     return;
   }
-  std::vector<base::Result<Due>> dues = context_.chat.find_due(attempts);
-  const auto has_keys = std::ranges::any_of(dues, has_something_due) ? load_keys(dues) : base::Result<void>();
+  std::vector<base::Result<Due>> due_items = context_.chat.find_due(attempts);
+  const auto has_keys =
+      std::ranges::any_of(due_items, has_something_due) ? load_keys(due_items) : base::Result<void>();
   for (std::size_t i = 0; i < attempts.size(); ++i) {
     const delivery::Attempt& attempt = attempts[i];
     const delivery::Now now = context_.chat.now();
@@ -106,11 +107,11 @@ void AttemptRunner::start(const std::vector<delivery::Attempt>& attempts) {
     running.newest_unix_ms = std::ranges::max(attempt.notices, {}, &chat::Notice::last_unix_ms).last_unix_ms;
     running.started_steady_ms = now.steady_ms;
     running.report.at_unix_ms = now.unix_ms;
-    if (!dues[i]) {
-      finish(running, delivery::Outcome::failed, dues[i].error().message);
+    if (!due_items[i]) {
+      finish(running, delivery::Outcome::failed, due_items[i].error().message);
       continue;
     }
-    running.due = *std::move(dues[i]);
+    running.due = *std::move(due_items[i]);
     running.report.message = message_of(running.due);
     const auto* push = std::get_if<chat::DuePush>(&running.due);
     const auto* call = std::get_if<chat::DueCall>(&running.due);
@@ -138,7 +139,7 @@ std::vector<FinishedAttempt> AttemptRunner::take_finished() {
   return std::exchange(finished_, {});
 }
 
-base::Result<void> AttemptRunner::load_keys(const std::vector<base::Result<Due>>& dues) {
+base::Result<void> AttemptRunner::load_keys(const std::vector<base::Result<Due>>& due_items) {
   const auto load = [this](node::ReadMode mode) -> base::Result<void> {
     auto keys = context_.keys.get(mode);
     if (!keys) {
@@ -149,7 +150,7 @@ base::Result<void> AttemptRunner::load_keys(const std::vector<base::Result<Due>>
   };
   // Reload the keys before signing a call to a hook, because the operator may have replaced them.
   const bool has_call = std::ranges::any_of(
-      dues, [](const auto& due) { return due && std::holds_alternative<chat::DueCall>(*due); });
+      due_items, [](const auto& due) { return due && std::holds_alternative<chat::DueCall>(*due); });
   if (!keys_ || has_call) {
     if (auto loaded = load(node::ReadMode::stale); !loaded) {
       return loaded;
@@ -157,7 +158,7 @@ base::Result<void> AttemptRunner::load_keys(const std::vector<base::Result<Due>>
   }
   // send_push() deletes a subscription that was made for a VAPID key other than the one in `keys_`. But
   // `keys_` may itself be outdated, so after a mismatch, reload it with a linearizable read first.
-  const bool has_mismatch = std::ranges::any_of(dues, [this](const auto& due) {
+  const bool has_mismatch = std::ranges::any_of(due_items, [this](const auto& due) {
     const chat::DuePush* const push = due ? std::get_if<chat::DuePush>(&*due) : nullptr;
     return push != nullptr && has_outdated_key(*push, *keys_);
   });

@@ -69,7 +69,7 @@ class AttemptRunner {
   };
 
   // Sets `keys_` to the keys that the due pushes and calls must be signed with.
-  [[nodiscard]] base::Result<void> load_keys(const std::vector<base::Result<Due>>& dues);
+  [[nodiscard]] base::Result<void> load_keys(const std::vector<base::Result<Due>>& due_items);
   void send(const Running& running, outbound::Request request);
   void send_push(Running& running);
   void on_response(Running& running, const outbound::Result& result);

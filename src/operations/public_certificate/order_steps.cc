@@ -16,7 +16,7 @@ namespace {
 // How long an order that has not been finalized may make no progress before it is abandoned. It is also the
 // age after which a refusal ends an order that may have been finalized, and the longest wait between two
 // polls of an order's status. See poll_later(), download_certificate() and handle_unfetchable_order().
-constexpr std::int64_t kOrderPatience_s = 3'600;
+constexpr std::int64_t kOrderTimeout_s = 3'600;
 
 acme::Account account_of(const StepContext& context) {
   return {.key_pem = context.state.account.key_pem, .url = context.state.account.url};
@@ -61,11 +61,11 @@ void back_off_or_forget_account(StepContext& context, std::string_view action, c
 // Abandons the order after an hour without progress. An order that may have been finalized gets a day,
 // because replacing it could yield a second certificate.
 void poll_later(StepContext& context, std::int64_t retry_after_s) {
-  if (context.stalled_s > (context.state.order.key_pem.empty() ? kOrderPatience_s : tls::kDay_s)) {
+  if (context.stalled_s > (context.state.order.key_pem.empty() ? kOrderTimeout_s : tls::kDay_s)) {
     abandon_order(context, {.message = "the ACME server has stopped working on it"});
   }
   context.wait_s =
-      std::clamp<std::int64_t>(std::max(retry_after_s, context.stalled_s / 10), 1, kOrderPatience_s);
+      std::clamp<std::int64_t>(std::max(retry_after_s, context.stalled_s / 10), 1, kOrderTimeout_s);
 }
 
 void update_email(StepContext& context) {
@@ -226,7 +226,7 @@ void download_certificate(StepContext& context, const acme::Order& order) {
   // - The certificate's key is not stored, as after a restore of an older backup. No download can help.
   // - The server responds but does not deliver a usable certificate, and the order is over an hour old.
   const bool has_server_answered = chain || error.is_refusal() || error.http_status == 404;
-  if (credential.key_pem.empty() || (has_server_answered && order_age_s(context) > kOrderPatience_s)) {
+  if (credential.key_pem.empty() || (has_server_answered && order_age_s(context) > kOrderTimeout_s)) {
     record_issuance(context.state.history, context.situation.now_unix_s);
     abandon_order(context, error);
   } else {
@@ -241,8 +241,8 @@ void download_certificate(StepContext& context, const acme::Order& order) {
 void handle_unfetchable_order(StepContext& context, const acme::Error& error) {
   const bool may_be_issued = !context.state.order.key_pem.empty();
   const bool is_refused = error.is_refusal() || error.http_status == 404;
-  const bool is_worth_retrying = may_be_issued && error.problem_type != "accountDoesNotExist" &&
-                                 order_age_s(context) <= kOrderPatience_s;
+  const bool is_worth_retrying =
+      may_be_issued && error.problem_type != "accountDoesNotExist" && order_age_s(context) <= kOrderTimeout_s;
   if (!is_refused || is_worth_retrying) {
     back_off(context, "fetch the order", error);
     return;

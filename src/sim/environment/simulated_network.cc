@@ -35,7 +35,7 @@ base::NodeId node_at(std::string_view address) {
   return base::NodeId(id);
 }
 
-node::PeerIdentity speaker_of(const node::Hello& hello) {
+node::PeerIdentity identity_of(const node::Hello& hello) {
   return {.member = hello.self, .process_run_id = hello.process_run_id};
 }
 
@@ -139,8 +139,8 @@ bool SimulatedNetwork::connect(const Pair& pair) {
   Link& link = links_[pair];
   link = {.is_up = true,
           .connection = link.connection + 1,
-          .from = speaker_of(from.hello),
-          .to = speaker_of(to->second.hello),
+          .from = identity_of(from.hello),
+          .to = identity_of(to->second.hello),
           .last_arrival = scheduler_.now(),
           .repaired_at = scheduler_.now()};
   from.handler->on_link_up(link.to);
@@ -203,7 +203,7 @@ void SimulatedNetwork::flush(base::NodeId from) {
 void SimulatedNetwork::deliver(const Pair& pair, std::uint64_t connection, Messages messages) {
   Link& link = links_.at(pair);
   const auto to = endpoints_.find(pair.second);
-  if (connection != link.connection || to == endpoints_.end() || speaker_of(to->second.hello) != link.to) {
+  if (connection != link.connection || to == endpoints_.end() || identity_of(to->second.hello) != link.to) {
     return;
   }
   if (cuts_.contains(pair) || !link.held.empty()) {
@@ -260,7 +260,7 @@ void SimulatedNetwork::deliver_late(const Pair& pair, Messages late) {
   scheduler_.after(rng_.between(Duration(0), rng_.chance(20) ? kLongDelayMax : kShortDelayMax),
                    [this, pair, from = link.from, to = link.to, late = std::move(late)]() mutable {
                      const auto endpoint = endpoints_.find(pair.second);
-                     if (endpoint != endpoints_.end() && speaker_of(endpoint->second.hello) == to) {
+                     if (endpoint != endpoints_.end() && identity_of(endpoint->second.hello) == to) {
                        endpoint->second.handler->on_messages(from, std::move(late));
                      }
                    });

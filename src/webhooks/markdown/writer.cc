@@ -21,7 +21,7 @@ namespace {
 constexpr std::string_view kNoticeSeparator = "\n\n";
 constexpr std::size_t kNoticeBytes = kNoticeSeparator.size() + kCutNotice.size();
 // Overlong text is cut at the end of a line or word, if that is at most this many bytes before the limit.
-constexpr std::size_t kLongestRetreatBytes = 500;
+constexpr std::size_t kBoundarySearchBytes = 500;
 constexpr std::string_view kShortestFence = "```";
 
 std::string clean_text(std::string_view bytes) {
@@ -32,14 +32,14 @@ std::string clean_text(std::string_view bytes) {
 }
 
 // Returns at most `max_bytes` of `text`. The cut is at the end of a line, or else of a word, within
-// kLongestRetreatBytes of the limit. If there is neither, the cut follows the last whole character that fits.
+// kBoundarySearchBytes of the limit. If there is neither, the cut follows the last whole character that fits.
 std::string_view cut_at_boundary(std::string_view text, std::size_t max_bytes) {
   if (text.size() <= max_bytes) {
     return text;
   }
   for (const char boundary : {'\n', ' '}) {
     const std::size_t end = text.rfind(boundary, max_bytes);
-    if (end != std::string_view::npos && max_bytes - end <= kLongestRetreatBytes) {
+    if (end != std::string_view::npos && max_bytes - end <= kBoundarySearchBytes) {
       return text.substr(0, end);
     }
   }
@@ -259,7 +259,7 @@ void MarkdownWriter::write(std::string_view lines, const Shortener& shorten) {
   const std::size_t max_bytes_if_cut = max_bytes_ - kNoticeBytes;
   if (!text_if_cut_ && used_bytes + lines.size() > max_bytes_if_cut) {
     const std::size_t free_bytes = max_bytes_if_cut - std::min(used_bytes, max_bytes_if_cut);
-    const std::string start = free_bytes > kLongestRetreatBytes || text_.empty() ? shorten(free_bytes) : "";
+    const std::string start = free_bytes > kBoundarySearchBytes || text_.empty() ? shorten(free_bytes) : "";
     text_if_cut_ = start.empty() ? text_ : text_ + separator + start;
   }
   text_ += separator;

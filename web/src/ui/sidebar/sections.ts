@@ -63,7 +63,7 @@ export function activityBadgeCount(rows: readonly ConversationRow[], activity: A
   );
 }
 
-const homeOf = (row: ConversationRow): SectionName =>
+const defaultSectionOf = (row: ConversationRow): SectionName =>
   row.favorite ? 'favorites' : isDirect(row) ? 'direct' : 'rooms';
 
 // A conversation without a committed message has no time, and is sorted as the newest.
@@ -93,7 +93,8 @@ export function arrange(
   const placed = rows.map((row): PlacedRow => {
     const isOpen = row.key === openKey;
     const movesUp = isOpen ? wasOpenUnread : rows.length > kShortList && isUnread(row);
-    return { row, section: movesUp ? 'unread' : homeOf(row), staysVisible: isOpen || isUnread(row) };
+    const section = movesUp ? 'unread' : defaultSectionOf(row);
+    return { row, section, staysVisible: isOpen || isUnread(row) };
   });
   return placed.sort((a, b) => bySection(a, b) || compareWithinSection(a, b));
 }

@@ -112,8 +112,9 @@ function namedLinkOf(hiddenAddress: string, label: MarkdownNode[], { spans }: Hi
     .replace(/`(\d+)`/gu, (typed, index: string) => spans[Number(index)] ?? typed)
     .replaceAll(kLiteralBacktick, '`');
   const words = textOf(label);
-  const isHonest = words.trim() !== '' && words.length <= kLongestLabel && !kDirectionalControls.test(words);
-  const link = isHonest ? linkTo(address, true, label) : undefined;
+  const isSafeLabel =
+    words.trim() !== '' && words.length <= kLongestLabel && !kDirectionalControls.test(words);
+  const link = isSafeLabel ? linkTo(address, true, label) : undefined;
   return link ? [link] : ['[', ...label, '](', linkTo(address, false, [address]) ?? address, ')'];
 }
 
