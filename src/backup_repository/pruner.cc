@@ -61,17 +61,22 @@ std::vector<bool> select_kept_backups(const RetentionPolicy& policy,
   return is_kept;
 }
 
-// After a restore of an older backup, a predecessor's newest backup is the only copy of the writes that were
-// rolled back. It is kept for a month, so that an operator who chose the wrong backup can still go back.
-void keep_newest_of_predecessors(const std::vector<ListedBackup>& backups, const Ownership& ownership,
-                                 std::vector<bool>& is_kept) {
+// Keeps the predecessors' backups for a month after a restore, for two reasons:
+// - After a restore of an older backup, a predecessor's newest backup is the only copy of the writes that
+//   were rolled back. An operator who chose the wrong backup needs it to go back.
+// - A backup does not contain the retention policy, so a rebuilt machine starts with the default policy. The
+//   operator needs time to set the old policy again. If `needs_space` is true, this reason does not count.
+void keep_backups_of_predecessors(const std::vector<ListedBackup>& backups, const Ownership& ownership,
+                                  bool needs_space, std::vector<bool>& is_kept) {
   constexpr std::int64_t kGracePeriod_s = 30 * 86'400;
   if (creation_time_of(backups.front()) > ownership.since_unix_s + kGracePeriod_s) {
     return;
   }
-  std::set<base::ClusterId> seen{ownership.cluster_id};
+  std::set<base::ClusterId> seen;
   for (std::size_t i = 0; i < backups.size(); ++i) {
-    if (seen.insert(backups[i].summary->contents.cluster_id).second) {
+    const base::ClusterId& cluster_id = backups[i].summary->contents.cluster_id;
+    const bool is_newest_of_its_cluster = seen.insert(cluster_id).second;
+    if (cluster_id != ownership.cluster_id && (is_newest_of_its_cluster || !needs_space)) {
       is_kept[i] = true;
     }
   }
@@ -115,7 +120,7 @@ Result<PruneResult> prune_backups(const Repository& repository, const RetentionP
     return backup.summary->contents.position.value();
   });
   std::vector<bool> is_kept = select_kept_backups(policy, *backups);
-  keep_newest_of_predecessors(*backups, ownership, is_kept);
+  keep_backups_of_predecessors(*backups, ownership, /*needs_space=*/!verified_name, is_kept);
   const auto newest_complete = std::ranges::find(
       *backups, 0U, [](const ListedBackup& backup) { return backup.summary->contents.missing_blobs; });
   for (std::size_t i = 0; i < backups->size(); ++i) {

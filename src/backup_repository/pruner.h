@@ -31,12 +31,13 @@ struct PruneResult {
 };
 
 // Deletes the backups in `ownership` that `policy` does not keep. `verified_name` is the backup that the
-// caller has just written and verified, if any. If the repository does not list that backup, the call fails
-// and deletes nothing. The backups' order is that of their log positions. These backups are kept regardless
-// of the policy:
+// caller has just written and verified, or nullopt if the caller's backup failed for lack of space. If the
+// repository does not list `verified_name`, the call fails and deletes nothing. The backups' order is that of
+// their log positions. These backups are kept regardless of the policy:
 // - the newest backup, and the backup `verified_name`;
 // - the newest backup that lacks no blob;
-// - the newest backup of each predecessor, for 30 days after `ownership.since_unix_s`.
+// - for 30 days after `ownership.since_unix_s`, all backups of the predecessors. If space is lacking, only
+//   the newest backup of each predecessor is protected in that time.
 [[nodiscard]] Result<PruneResult> prune_backups(const Repository& repository, const RetentionPolicy& policy,
                                                 const Ownership& ownership,
                                                 const std::optional<std::string>& verified_name);

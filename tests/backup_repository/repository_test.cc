@@ -14,6 +14,7 @@
 namespace parley::backup_repository {
 namespace {
 
+using ::testing::_;
 using ::testing::AnyOf;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -26,6 +27,8 @@ constexpr base::ClusterId kOurCluster{.bytes = {1}};
 constexpr base::ClusterId kOtherCluster{.bytes = {2}};
 constexpr RetentionPolicy kKeepOne{.recent = 1, .daily = 0, .weekly = 0, .monthly = 0};
 constexpr RetentionPolicy kKeepThreeDays{.recent = 0, .daily = 3, .weekly = 0, .monthly = 0};
+// The `verified_name` for prune_backups() when a backup has failed for lack of space.
+constexpr std::nullopt_t kAfterLackOfSpace = std::nullopt;
 constexpr const char* kSecret = "correct horse battery staple";
 
 class RepositoryTest : public ::testing::Test {
@@ -196,7 +199,8 @@ TEST_F(RepositoryTest, MisdatedBackupDoesNotMakeAPredecessorSeemToBeRunning) {
   write_on_day(400, kOtherCluster);
   const std::string theirs = write_on_day(1, kOtherCluster);
   const std::string ours = write_on_day(2);
-  ASSERT_EQ(outcome_of(prune_backups(open(), kKeepOne, {kOurCluster, {kOtherCluster}, time_on_day(2)}, ours)),
+  ASSERT_EQ(outcome_of(prune_backups(open(), kKeepOne, {kOurCluster, {kOtherCluster}, time_on_day(2)},
+                                     kAfterLackOfSpace)),
             "success");
   EXPECT_THAT(open().backup_names().value(), ElementsAre(ours, theirs));
 }
@@ -508,16 +512,28 @@ TEST_F(RepositoryTest, PruningSparesOtherClustersAndForeignFiles) {
 TEST_F(RepositoryTest, PredecessorsBackupsArePrunedOnlyIfItHasStopped) {
   ASSERT_EQ(outcome_of(write(monday, kOtherCluster)), "success");
   ASSERT_EQ(outcome_of(write(monday, kOtherCluster)), "success");
-  const std::string ours = write(monday)->name;
+  ASSERT_EQ(outcome_of(write(monday)), "success");
   const auto deleted_if_replaced_ago = [&](std::int64_t ago_s) {
-    return prune_backups(open(), kKeepOne, {kOurCluster, {kOtherCluster}, now_unix_s - ago_s}, ours)->deleted;
+    const Ownership ownership{kOurCluster, {kOtherCluster}, now_unix_s - ago_s};
+    return prune_backups(open(), kKeepOne, ownership, kAfterLackOfSpace)->deleted;
   };
   EXPECT_EQ(deleted_if_replaced_ago(90), 0U);
   // Only one of the predecessor's two backups is deleted, because its newest backup stays for 30 days.
   EXPECT_EQ(deleted_if_replaced_ago(0), 1U);
-  now_unix_s += 31 * 86'400;
-  ASSERT_EQ(outcome_of(write(monday)), "success");
-  EXPECT_EQ(deleted_if_replaced_ago((31 * 86'400) + 60), 1U);
+}
+
+TEST_F(RepositoryTest, PredecessorsBackupsOutlastAStricterPolicyForThirtyDays) {
+  const std::string older = write_on_day(1, kOtherCluster);
+  const std::string newer = write_on_day(2, kOtherCluster);
+  const auto names_after_backup_on_day = [&](int day) {
+    const std::string name = write_on_day(day);
+    const Ownership ownership{kOurCluster, {kOtherCluster}, time_on_day(3)};
+    EXPECT_EQ(outcome_of(prune_backups(open(), kKeepOne, ownership, name)), "success");
+    return open().backup_names().value();
+  };
+  EXPECT_THAT(names_after_backup_on_day(3), UnorderedElementsAre(older, newer, _));
+  EXPECT_THAT(names_after_backup_on_day(33), UnorderedElementsAre(older, newer, _));
+  EXPECT_THAT(names_after_backup_on_day(34), ElementsAre(Not(AnyOf(older, newer))));
 }
 
 TEST_F(RepositoryTest, CollectionWaitsForAnotherClustersUnfinishedBackup) {
