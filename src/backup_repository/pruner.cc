@@ -65,7 +65,8 @@ std::vector<bool> select_kept_backups(const RetentionPolicy& policy,
 // - After a restore of an older backup, a predecessor's newest backup is the only copy of the writes that
 //   were rolled back. An operator who chose the wrong backup needs it to go back.
 // - A backup does not contain the retention policy, so a rebuilt machine starts with the default policy. The
-//   operator needs time to set the old policy again. If `needs_space` is true, this reason does not count.
+//   operator needs time to set the old policy again.
+// If `needs_space` is true, only the newest backup of each predecessor is kept in this way.
 void keep_backups_of_predecessors(const std::vector<ListedBackup>& backups, const Ownership& ownership,
                                   bool needs_space, std::vector<bool>& is_kept) {
   constexpr std::int64_t kGracePeriod_s = 30 * 86'400;

@@ -68,7 +68,7 @@ UntypedOutcome AdminClient::write_into(google::protobuf::Message& response,
   const auto began = std::chrono::steady_clock::now();
   RequestIdGenerator generator({});
   RequestIdField request_id(request, generator);
-  WriteOutcomeTracker tracker(false, request_id.generated_unix_ms());
+  WriteOutcomeTracker tracker(call.previously_unknown, request_id.generated_unix_ms());
   while (const auto failure = invoke(request, response, call, began)) {
     // The tracker asks for a new id at most once, if this machine's clock is far from the cluster's time.
     if (tracker.on_error(*failure) != RetryDecision::retry_with_new_id) {

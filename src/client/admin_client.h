@@ -25,6 +25,7 @@ struct AdminCallOptions {
   std::stop_token stop;  // Cancels the call.
   // If true, a call that is refused because there is no leader is retried for up to half of `timeout`.
   bool waits_for_leader = false;
+  bool previously_unknown = false;  // Set this if an earlier write with the same request id ended as Unknown.
 };
 
 class AdminClient {
@@ -35,10 +36,9 @@ class AdminClient {
   AdminClient(AdminClient&&) noexcept;
   AdminClient& operator=(AdminClient&&) noexcept;
 
-  // The next three functions call a unary method of the API. The type of `request` selects the method.
-  //
-  // write() generates a request id if the method takes one and the request's own is empty. If the outcome is
-  // unknown, the caller can retry safely with that id.
+  // Calls the write method that the type of `request` selects. Generates a request id if the method takes one
+  // and the request's own is empty. If the outcome is unknown, the caller can retry safely with that id. For
+  // an admin operation, use run_operation() instead.
   template <class Response>
   WriteOutcome<Response> write(auto request, const AdminCallOptions& call) {
     Response response;
@@ -59,6 +59,7 @@ class AdminClient {
     }
     return Unknown{.error = result.error(), .request_id = {}};
   }
+  // Calls any unary method, and returns its response or its error.
   template <class Response>
   base::Result<Response> read(const google::protobuf::Message& request, const AdminCallOptions& call) {
     Response response;

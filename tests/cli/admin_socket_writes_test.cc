@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <string>
+#include <vector>
 
 #include "tests/cli/admin_socket_fixture.h"
 
@@ -11,6 +12,7 @@ namespace parley::testing {
 namespace {
 
 using ::testing::HasSubstr;
+using ::testing::Not;
 
 class CliAdminSocketWrites : public AdminSocketFixture {};
 
@@ -32,6 +34,35 @@ TEST_F(CliAdminSocketWrites, RetryWithThePrintedRequestIdDoesNotUndoALaterChange
   const auto retry = run_as_operator({"admin", "registration", "open", "--request-id", request_id});
   EXPECT_EQ(retry.exit_code, 0) << retry.err;
   EXPECT_THAT(run_as_operator({"admin", "registration", "--json"}).out, HasSubstr("REGISTRATION_CLOSED"));
+}
+
+TEST_F(CliAdminSocketWrites, OutcomeStaysUnknownIfTheRetryCannotReachTheLog) {
+  api_.node.lose_next_reply();
+  const auto unknown = run_as_operator({"admin", "registration", "open"});
+  const std::string request_id = request_id_after("--request-id ", unknown.err);
+
+  api_.node.refuse_writes(base::refused(base::Code::unavailable, "SHUTTING_DOWN", "The node is stopping."));
+  const auto retry = run_as_operator({"admin", "registration", "open", "--request-id", request_id});
+  EXPECT_EQ(retry.exit_code, 4) << retry.err;
+  EXPECT_THAT(retry.err, HasSubstr("--request-id " + request_id));
+  EXPECT_EQ(run_as_operator({"admin", "registration", "open"}).exit_code, 3);
+}
+
+TEST_F(CliAdminSocketWrites, RetryOfACompletedDeletionExplainsWhyTheNameIsGone) {
+  v1::CreateRoomRequest room;
+  room.set_name("old");
+  ASSERT_TRUE(api_.call<v1::CreateRoomResponse>(room, api_.create_account("ann").authorization()));
+  ASSERT_EQ(run_as_operator({"admin", "bot", "create", "old"}).exit_code, 0);
+  for (std::vector<std::string> command : {std::vector<std::string>{"admin", "delete-room", "old", "--yes"},
+                                           {"admin", "bot", "delete", "old"}}) {
+    api_.node.lose_next_reply();
+    const auto unknown = run_as_operator(command);
+    ASSERT_EQ(unknown.exit_code, 4) << unknown.err;
+    EXPECT_THAT(run_as_operator(command).err, Not(HasSubstr("earlier attempt")));
+
+    command.insert(command.end(), {"--request-id", request_id_after("--request-id ", unknown.err)});
+    EXPECT_THAT(run_as_operator(command).err, HasSubstr("may already have completed the deletion"));
+  }
 }
 
 TEST_F(CliAdminSocketWrites, JsonErrorForAnUnknownOutcomeHasTheRequestId) {

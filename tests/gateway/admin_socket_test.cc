@@ -58,7 +58,7 @@ TEST_F(AdminSocket, NeedsNoTokenAndGrantsNothingToNetworkClients) {
       [](const node::AdminOperation&) { return node::MembersChanged{base::Position(8)}; });
   v1::RemoveNodeRequest remove;
   remove.set_node_id(3);
-  const auto removed = admin->write<v1::RemoveNodeResponse>(remove, kLongTimeoutCall);
+  const auto removed = admin->run_operation<v1::RemoveNodeResponse>(remove, kLongTimeoutCall);
   ASSERT_TRUE(std::holds_alternative<client::Done<v1::RemoveNodeResponse>>(removed));
   // Over the network, RemoveNode fails even with a valid token, and GetStatus needs a token.
   const User alice = api_.create_account("alice");

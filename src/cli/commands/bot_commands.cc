@@ -113,12 +113,16 @@ ExitCode update_bot(RpcHelper& rpc, const BotArgs& args, const v1::Bot& bot) {
   return rpc.write<v1::UpdateBotResponse>(request, "saved");
 }
 
-ExitCode delete_bot(RpcHelper& rpc, const BotArgs& args, const v1::Bot& bot) {
+ExitCode delete_bot(RpcHelper& rpc, const BotArgs& args) {
+  const auto bot = find_bot(rpc, args.name);
+  if (!bot) {
+    return rpc.explain_lookup_for_deletion(bot.error(), args.request_id);
+  }
   v1::DeleteBotRequest request;
-  request.set_bot_id(bot.id());
+  request.set_bot_id(bot->id());
   request.set_request_id(args.request_id);
   return rpc.write<v1::DeleteBotResponse>(
-      request, fmt::format("deleted {} with its tokens and hooks", base::escape_line(bot.name())));
+      request, fmt::format("deleted {} with its tokens and hooks", base::escape_line(bot->name())));
 }
 
 ExitCode add_bot_to_room(RpcHelper& rpc, const BotArgs& args, const v1::Bot& bot) {
@@ -171,11 +175,14 @@ ExitCode remove_bot_from_room(RpcHelper& rpc, const BotArgs& args, const v1::Bot
 
 using BotAction = ExitCode (*)(RpcHelper&, const BotArgs&, const v1::Bot&);
 
+Argument bot_name_argument(const BotArgsPtr& args) {
+  return {
+      .name = "NAME", .help = "The bot's name, with or without -bot", .parse = checked_name_into(args->name)};
+}
+
 // Makes `command` take the name of an existing bot as its first argument, and run `action` on that bot.
 void set_bot_handler(Command& command, const BotArgsPtr& args, BotAction action) {
-  command.arguments.insert(command.arguments.begin(), Argument{.name = "NAME",
-                                                               .help = "The bot's name, with or without -bot",
-                                                               .parse = checked_name_into(args->name)});
+  command.arguments.insert(command.arguments.begin(), bot_name_argument(args));
   set_handler(command, with_rpc_helper(args, [action](RpcHelper& rpc, const BotArgs& parsed) {
                 const auto bot = find_bot(rpc, parsed.name);
                 return bot ? action(rpc, parsed, *bot) : bot.error();
@@ -221,8 +228,9 @@ void add_bot_account_commands(Command& bot, const BotArgsPtr& args) {
   Command& deleting =
       add_command(bot, "delete", "Delete a bot with its tokens and hooks; its messages are kept",
                   "parley admin bot delete deploy");
+  deleting.arguments = {bot_name_argument(args)};
   add_request_id_option(deleting, args->request_id);
-  set_bot_handler(deleting, args, delete_bot);
+  set_handler(deleting, with_rpc_helper(args, delete_bot));
 }
 
 void add_bot_room_commands(Command& bot, const BotArgsPtr& args) {

@@ -150,10 +150,17 @@ class RpcHelper {
   // Returns the URL of the responding node's web app, or an empty string if the node serves none. On failure,
   // prints the error and returns the exit code.
   [[nodiscard]] std::expected<std::string, ExitCode> find_web_app_url();
+  // A command that deletes something by name looks the name up first, so its retry fails if the first attempt
+  // took effect. If `request_id` shows a retry and the lookup was refused, this function explains that to the
+  // user. Returns `lookup_code`.
+  [[nodiscard]] ExitCode explain_lookup_for_deletion(ExitCode lookup_code, std::string_view request_id) const;
 
  private:
   [[nodiscard]] client::AdminCallOptions admin_options(const client::CallOptions& call) const {
-    return {.timeout = context_.timeout(), .stop = call.stop, .waits_for_leader = true};
+    return {.timeout = context_.timeout(),
+            .stop = call.stop,
+            .waits_for_leader = true,
+            .previously_unknown = call.previously_unknown};
   }
 
   CliContext& context_;
