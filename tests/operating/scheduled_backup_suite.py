@@ -46,8 +46,9 @@ class BackupsInFolder(ScheduledBackupTest):
         self.assertEqual(self.listed(), original)
         self.assertIn("now replaces", self.parley("--timeout", 60, "cluster", "confirm-restore", "--data", "new/n1"))
         self.wait_for_first_backup("new/n1")
-        newest, previous = self.listed()
-        self.assertEqual(previous, original[0])
+        # The original cluster's backups stay for 30 days, although the list is then longer than --backup-keep.
+        newest, *previous = self.listed()
+        self.assertEqual(previous, original)
         self.assertLess(int(newest["addedBytes"]), len(self.contents) // 4)
         self.nodes.stop()
 

@@ -201,8 +201,11 @@ TEST_F(BackupTaskTest, RestoredClusterIsSilentUntilConfirmedAndThenContinuesTheB
   EXPECT_EQ(s3.requests, 0U);
   ASSERT_EQ(RestoreGuard(cluster.node(1)).confirm(), true);
   nodes.run_for(seconds(1));
-  EXPECT_THAT(nodes.kept(), ElementsAre("2027-01-19", "2027-01-16"));
+  EXPECT_THAT(nodes.kept(), ElementsAre("2027-01-19", "2027-01-16", "2027-01-15"));
   EXPECT_TRUE(backup_repository::restore_fake_chat(nodes.access()) == nodes.chat);
+  // After 30 days, the policy also applies to the backups of the original cluster.
+  nodes.run_for(hours(33 * 24), hours(1));
+  EXPECT_THAT(nodes.kept(), ElementsAre("2027-02-20", "2027-02-19"));
 }
 
 TEST_F(BackupTaskTest, LaggingNodeAcceptsARequestRightAfterTheRestoreWasConfirmed) {
