@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <utility>
 
 #include "backup_repository/references.h"
 #include "backup_repository/store/folder_store.h"
@@ -31,6 +33,21 @@ void keep_only_owned(std::vector<ListedBackup>& backups, const Ownership& owners
   std::erase_if(backups, [&owned](const ListedBackup& backup) {
     return !owned.contains(backup.summary->contents.cluster_id);
   });
+}
+
+// Puts the highest log position first, and keeps the order of backups with the same position. Every backup
+// must have a summary. std::stable_sort would make Clang 19 report a deprecated call inside libstdc++ 12.
+std::vector<ListedBackup> sorted_by_position(std::vector<ListedBackup> backups) {
+  std::multimap<std::uint64_t, ListedBackup, std::greater<>> by_position;
+  for (ListedBackup& backup : backups) {
+    const std::uint64_t position = backup.summary->contents.position.value();
+    by_position.emplace(position, std::move(backup));
+  }
+  backups.clear();
+  for (auto& [position, backup] : by_position) {
+    backups.push_back(std::move(backup));
+  }
+  return backups;
 }
 
 // Applies the policy to `backups`, which are sorted newest first.
@@ -117,9 +134,7 @@ Result<PruneResult> prune_backups(const Repository& repository, const RetentionP
     return result;
   }
   // A restore advances the log position, so positions also order a cluster's backups after its predecessors'.
-  std::ranges::stable_sort(*backups, std::greater(), [](const ListedBackup& backup) {
-    return backup.summary->contents.position.value();
-  });
+  *backups = sorted_by_position(*std::move(backups));
   std::vector<bool> is_kept = select_kept_backups(policy, *backups);
   keep_backups_of_predecessors(*backups, ownership, /*needs_space=*/!verified_name, is_kept);
   const auto newest_complete = std::ranges::find(
