@@ -37,7 +37,7 @@ void keep_only_owned(std::vector<ListedBackup>& backups, const Ownership& owners
 
 // Puts the highest log position first, and keeps the order of backups with the same position. Every backup
 // must have a summary. std::stable_sort would make Clang 19 report a deprecated call inside libstdc++ 12.
-std::vector<ListedBackup> sorted_by_position(std::vector<ListedBackup> backups) {
+void sort_by_position(std::vector<ListedBackup>& backups) {
   std::multimap<std::uint64_t, ListedBackup, std::greater<>> by_position;
   for (ListedBackup& backup : backups) {
     const std::uint64_t position = backup.summary->contents.position.value();
@@ -47,7 +47,6 @@ std::vector<ListedBackup> sorted_by_position(std::vector<ListedBackup> backups) 
   for (auto& [position, backup] : by_position) {
     backups.push_back(std::move(backup));
   }
-  return backups;
 }
 
 // Applies the policy to `backups`, which are sorted newest first.
@@ -134,7 +133,7 @@ Result<PruneResult> prune_backups(const Repository& repository, const RetentionP
     return result;
   }
   // A restore advances the log position, so positions also order a cluster's backups after its predecessors'.
-  *backups = sorted_by_position(*std::move(backups));
+  sort_by_position(*backups);
   std::vector<bool> is_kept = select_kept_backups(policy, *backups);
   keep_backups_of_predecessors(*backups, ownership, /*needs_space=*/!verified_name, is_kept);
   const auto newest_complete = std::ranges::find(
