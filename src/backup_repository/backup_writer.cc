@@ -27,7 +27,8 @@ struct PlannedBlob {
   BlobPlan plan = BlobPlan::upload;
 };
 
-// Divides all ids into consecutive ranges, each of which is expected to hold at most `max_ids` of `ids` ids.
+// Divides the space of all possible ids into consecutive ranges of equal size. `ids` is the number of ids to
+// be processed. There are enough ranges that a range holds at most `max_ids` of those ids on average.
 std::vector<IdRange> ranges_that_fit(std::uint64_t ids, std::size_t max_ids) {
   std::vector<IdRange> ranges{IdRange()};
   while (ids > max_ids * ranges.size() && ranges.front().can_split()) {
@@ -87,7 +88,8 @@ class BackupWriter {
     });
   }
 
-  // Each batch costs a scan of all the source's blobs, so a batch takes as many ranges as fit in memory.
+  // Writes the blobs in batches, each of which covers one or more ranges of ids. Every batch has to scan the
+  // source's whole list of blobs, so a batch covers as many ranges as are expected to fit in memory.
   Result<void> write_blobs() {
     const std::uint64_t blobs = std::max<std::uint64_t>(source_.contents().blobs, 1);
     const std::vector<IdRange> ranges = ranges_that_fit(blobs, options_.max_ids_in_memory);

@@ -1,11 +1,11 @@
 // Writes one backup to a repository. The manifest is written last, so an interrupted backup does not appear
 // in the repository, and the next backup reuses the objects that were written so far.
 //
-// The manifest and every new data object are read back. The state's pieces and the indexes are also read if
-// they are stored already, because a restore depends on them. A stored blob is normally only looked up in a
-// listing, which reveals a missing or truncated object. In each backup, a spot check reads a different part
-// of the stored blobs, about 1/256 of their total size. A damaged object is written again, which also repairs
-// the earlier backups that share it.
+// The manifest and every new data object are read back. A piece of the state or an index is read and checked
+// even if it is stored already, because a restore needs every piece, and finds the blobs only through the
+// indexes. A stored blob is normally only looked up in a listing, which reveals a missing or truncated
+// object. In each backup, a spot check reads a different part of the stored blobs, about 1/256 of their total
+// size. A damaged object is written again, which also repairs the earlier backups that share it.
 #pragma once
 
 #include <cstddef>
@@ -33,7 +33,8 @@ struct WriteOptions {
   base::ClusterId origin;  // The id of the cluster that made the chat's first scheduled backup.
   base::NodeId node;
   std::function<std::int64_t()> now_unix_s;
-  // The time at which the backup began, which defaults to now. The source must contain every earlier change.
+  // The time at which the backup began, which defaults to now. The source must contain every change to the
+  // chat that was made before this time.
   std::optional<std::int64_t> started_unix_s;
   SpotCheckProgress spot_check;
   std::size_t max_ids_in_memory = kMaxIdsInMemory;

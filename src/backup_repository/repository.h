@@ -33,8 +33,9 @@ struct ListedBackup {
 
 class Repository {
  public:
-  // Opens an existing repository, and writes nothing. Fails with ErrorKind::missing if there is none. A stop
-  // request on `stop` cancels all later calls too.
+  // Opens an existing repository, and writes nothing. Fails with ErrorKind::missing if there is none. The
+  // Repository keeps `stop`, so a stop request also cancels its later reads and writes, except for
+  // clean_up().
   [[nodiscard]] static Result<Repository> open(const RepositoryAccess& access, std::stop_token stop);
   // Like open(), but creates the repository if there is none, and repairs its descriptor. Writes nothing if
   // the key is wrong.
@@ -44,13 +45,13 @@ class Repository {
   [[nodiscard]] ObjectStore& store() const { return *store_; }
   [[nodiscard]] const ObjectCodec& codec() const { return codec_; }
   [[nodiscard]] const std::stop_token& stop() const { return stop_; }
-  // Set if the descriptor object was lost, so that open() had to use the copy in a manifest.
+  // Set if the descriptor object was missing or damaged, so that open() had to use the copy in a manifest.
   [[nodiscard]] const std::optional<Error>& descriptor_damage() const { return descriptor_damage_; }
 
   // Returns the names of all backups, without reading their manifests.
   [[nodiscard]] Result<std::vector<std::string>> backup_names() const;
-  // Returns all backups, newest first. Log positions order the intact backups of one cluster, and the times
-  // in the names order all others.
+  // Returns all backups, newest first. Backups are sorted by the times in their names, except that one
+  // cluster's backups with intact manifests are always in the order of their log positions.
   [[nodiscard]] Result<std::vector<ListedBackup>> list_backups() const;
   [[nodiscard]] Result<Manifest> read_manifest(const std::string& backup_name) const;
   [[nodiscard]] Result<std::string> read_object(const ObjectId& id) const;
@@ -60,7 +61,9 @@ class Repository {
   [[nodiscard]] Result<void> write_manifest(const std::string& backup_name, const Manifest& manifest) const;
   [[nodiscard]] Result<std::uint64_t> write_object(const ObjectId& id, std::string_view contents,
                                                    Compression compression) const;
-  // Tries for a few seconds to remove an object, even after a stop was requested.
+  // Tries to remove the object `name` from the store, and ignores a failure. The removal has a timeout of 10
+  // seconds, or of 1 second if a stop was requested before this call. A stop request during the call has no
+  // effect. The timeout cannot interrupt the system calls of a FolderStore, so this call can take longer.
   void clean_up(const std::string& name) const;
 
   // A backup normally trusts most of the blobs that are stored already. After damage was found, a full check

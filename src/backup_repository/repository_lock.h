@@ -2,10 +2,11 @@
 // when different clusters share a location. Any number of clusters can hold a write lock at once, but a
 // collection runs alone.
 //
-// A lock is an object. A process first creates its own lock and then lists the others, so of two processes
-// that start together at least one sees the other. A process that dies leaves its lock behind, so others
-// delete locks that seem abandoned. That is safe even if the owner is only slow, because an owner calls
-// confirm() before it relies on its lock, and gives up if the object is gone.
+// Each lock is stored as an object in the repository, under "locks/". A process first creates its own lock
+// and then lists the others, so of two processes that start together at least one sees the other. A process
+// that dies leaves its lock behind, so others delete locks that seem abandoned. That is safe even if the
+// owner is only slow, because an owner calls confirm() before it relies on its lock, and gives up if the
+// object is gone.
 //
 // Not thread-safe.
 #pragma once

@@ -12,7 +12,8 @@ namespace parley::backup_repository {
 
 // `recent` keeps that many of the newest backups. `daily` keeps the newest backup of each of the last `daily`
 // days that have a backup, and the other fields do the same for their periods. Periods without a backup do
-// not count, so a long outage does not use up the old backups. Periods are in UTC, and weeks begin on Monday.
+// not count, so a long outage does not make the old backups expire. Periods are in UTC, and weeks begin on
+// Monday.
 struct RetentionPolicy {
   unsigned recent = 3;
   unsigned hourly = 0;

@@ -39,7 +39,8 @@ using SettingLookup = std::function<std::string(std::string_view key)>;
 // Collects the settings without checking them.
 [[nodiscard]] RepositorySettings read_repository_settings(const SettingLookup& lookup);
 
-// Checks the settings and the files that they name, without contacting the location.
+// Checks the settings and the files that they name. Does not contact an S3 server, and does not check that a
+// backup folder exists or is writable.
 [[nodiscard]] std::expected<void, SettingError> check_settings(const RepositorySettings& settings);
 
 // Parses an s3:// location and the s3-* settings, and reads the files that they name. If the location is
@@ -54,7 +55,8 @@ struct RepositoryAccess {
   std::string secret;  // The secret from the key file. Empty if backups are not encrypted.
 };
 
-// Reads the files that the settings name, without contacting the location. `sender` must outlive the result.
+// Makes the same checks as check_settings(), and returns the store and the secret that Repository::open()
+// needs. `sender` must outlive the result.
 [[nodiscard]] Result<RepositoryAccess> prepare_access(const RepositorySettings& settings,
                                                       outbound::Sender& sender);
 

@@ -2,8 +2,9 @@
 // The first write creates the folder.
 //
 // The folder often shares a disk with a node's data folder. So that backups cannot make the node refuse
-// writes, put() fails with ErrorKind::no_space if a data object would leave too little free space. All
-// other objects are exempt, because they are small and garbage collection has to write a lock.
+// writes, put() fails with ErrorKind::no_space if a data object would leave too little free space. All other
+// objects are exempt, because they are small, and because garbage collection must be able to write its lock
+// when the disk is nearly full.
 #pragma once
 
 #include <filesystem>

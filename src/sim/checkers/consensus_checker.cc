@@ -84,10 +84,10 @@ void ConsensusChecker::check_leader_has_entry(const raft::Member& leader, const 
   }
 }
 
-// Checks that a commit index that no node has reached before was set by a leader, for an entry of its own
-// term that a majority has stored. Within one iteration a leader may commit and then change the configuration
-// or step down. So the commit is valid if it fits the role and configuration from either before or after the
-// iteration.
+// Checks the node's commit index if it is higher than any seen so far. The node must be a leader, and the
+// entry at that index must be from the leader's own term and be stored on a majority of the voters. Within
+// one iteration a leader may commit and then change the configuration or step down. So the commit is valid if
+// it fits the role and configuration from either before or after the iteration.
 void ConsensusChecker::check_commit(const raft::Member& member, const Observation& observed) {
   const raft::Core& core = *observed.core;
   const raft::Index commit = core.commit_index();

@@ -1,7 +1,8 @@
-// ConsensusChecker inspects each node's Raft core after every loop iteration. It checks
-// raft/diagnostics/invariants.h, and Raft's safety properties across all nodes: a term has one leader, a
-// leader has all committed entries, a committed entry is on a majority of the disks (see LogChecker), and the
-// membership changes one step at a time. It reports violations to the HistoryChecker. Not thread-safe.
+// ConsensusChecker inspects each node's Raft core after every loop iteration. It checks the invariants in
+// raft/diagnostics/invariants.h, and Raft's safety properties across all nodes: a term has at most one
+// leader, a leader has all entries that were committed in earlier terms, a committed entry is on a majority
+// of the disks (see LogChecker), and the membership changes one step at a time. It reports violations to the
+// HistoryChecker. Not thread-safe.
 #pragma once
 
 #include <cstdint>

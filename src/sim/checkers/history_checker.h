@@ -51,8 +51,8 @@ class HistoryChecker {
   // Records that the run has failed a check. Only the first violation of a run is kept.
   void report_violation(std::string description);
   [[nodiscard]] const std::optional<std::string>& violation() const { return violation_; }
-  // Returns a hash over which node applied which entry, in order. Tests use it to verify that runs are
-  // deterministic.
+  // Returns a hash of the sequence of on_apply() calls. It covers the node, the index and the entry's data of
+  // each call. Tests use the hash to verify that runs are deterministic.
   [[nodiscard]] std::uint64_t hash() const { return hash_; }
 
  private:

@@ -1,10 +1,11 @@
 // LogChecker keeps a model of every member's log on disk and of the committed entries, and checks the nodes'
 // behavior against it:
 //   - Stored data survives restarts.
-//   - A vote or an acknowledgement is sent only after it is stored, and a member votes once in a term.
+//   - A member stores a vote before sending it, and stores entries before acknowledging them.
+//   - A member votes for at most one candidate in a term.
 //   - Logs that share an (index, term) are identical up to it, and committed entries are never overwritten.
 //   - Entries are applied in order, and only if they are committed and stored locally.
-//   - Appends and the apply queue respect the flow limits.
+//   - Appends and the apply queue respect the flow limits in raft::FlowConfig.
 //
 // Unlike any real node, the checker sees all disks at once. It reports violations to the HistoryChecker. Not
 // thread-safe.
@@ -40,7 +41,8 @@ class LogChecker {
   void on_stored(const raft::Member& member, std::span<const raft::StorageBatch> batches);
   // A crash or a disk error interrupted the write of these batches, so any prefix of them may be on disk.
   void on_write_interrupted(const raft::Member& member, std::span<const raft::StorageBatch> batches);
-  // The node's disk was replaced, so its next process may start with an empty log.
+  // The node's disk was replaced, or the node will discard its log at its next start, so its next process may
+  // start with an empty log.
   void on_wiped(base::NodeId id) { current_member_.erase(id); }
   // The member's disk was replaced by an older copy. The member counts as lost from now on.
   void on_restored(const raft::Member& member) {
@@ -65,9 +67,10 @@ class LogChecker {
   // queued for its disk at an index above committed().
   [[nodiscard]] std::vector<raft::Configuration> possible_configurations() const;
   // Returns true if `voters` are the voters of the configuration that was in effect at the committed `index`,
-  // or of a later configuration. For a joint configuration, only the incoming voters count.
+  // or of a configuration that any node has queued for its disk at a higher index, whether or not it was
+  // committed. For a joint configuration, only the incoming voters count.
   [[nodiscard]] bool were_voters_at_or_after(raft::Index index, const Voters& voters) const;
-  // Returns true if the member's disk was wiped or restored from an old copy.
+  // Returns true if the member's disk was wiped or restored from an old copy, or if the member never started.
   [[nodiscard]] bool is_lost(const raft::Member& member) const;
   // Returns true if the member is not lost and has every committed entry on its disk.
   [[nodiscard]] bool has_all_committed(const raft::Member& member) const;
@@ -132,7 +135,9 @@ class LogChecker {
   std::map<std::pair<raft::Member, raft::Term>, raft::Member> votes_;
   // All configurations that any node has queued for its disk, keyed by their entry's (index, term).
   std::map<std::pair<raft::Index, raft::Term>, raft::Configuration> configurations_;
-  // Keyed by (index, term). Never iterated, so its order cannot affect a run.
+  // The Content of every entry that was passed to on_stored(), as it was first seen. The key is one number,
+  // with the entry's index in the upper 32 bits and its term in the lower 32 bits. The checker never iterates
+  // over this map, so the map's unspecified order cannot make a run nondeterministic.
   std::unordered_map<std::uint64_t, Content> contents_;
   // The committed entries, in log order. Element 0 describes the entry with index 1.
   std::vector<Committed> committed_;

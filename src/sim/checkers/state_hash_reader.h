@@ -22,8 +22,8 @@ class StateHashReader {
   StateHashReader(const StateHashReader&) = delete;
   StateHashReader& operator=(const StateHashReader&) = delete;
 
-  // Returns the committed position and hash. Returns nullopt if the file cannot be read now or its hash is
-  // not up to date.
+  // Returns the applied position and the state hash, as of the last SQLite transaction that the node
+  // committed. Returns nullopt if the file cannot be read now or its hash is not up to date.
   [[nodiscard]] std::optional<CommittedState> read();
   [[nodiscard]] bool is_open() const { return connection_ != nullptr; }
   // Closes the connection, so that the next read() opens `state`. Call this when the state file may have been

@@ -36,7 +36,8 @@ bool ImportTable::has_key(const ImportScope& scope, const std::string& key) {
     if (key == message_keys_->last_inserted) {
       return true;
     }
-    // Both std::string and SQLite compare keys as unsigned bytes.
+    // A key above the greatest stored key is not in the table. This comparison agrees with the ORDER BY in
+    // insert_key(), because both std::string and SQLite compare keys as unsigned bytes.
     if (key > message_keys_->greatest) {
       return false;
     }

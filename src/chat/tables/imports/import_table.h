@@ -32,12 +32,17 @@ class ImportTable {
   void clear_cache();
 
   [[nodiscard]] std::optional<ImportKeyRow> find_key(const ImportScope& scope, const std::string& key);
-  // Whether the key is stored. Each ImportMessage checks two keys, and usually neither check needs a query:
-  // its `previous_key` is the last inserted key, and its own key sorts after all stored keys of its scope.
+  // Returns true if the key is stored. Applying an ImportMessage command calls this for the command's `key`
+  // and for its `previous_key`, if it has one. MessageKeyCache usually answers both calls without a query,
+  // because `key` usually sorts after all stored keys of its scope, and `previous_key` is usually the last
+  // inserted key.
   [[nodiscard]] bool has_key(const ImportScope& scope, const std::string& key);
   void insert_key(const ImportScope& scope, const std::string& key, const ImportKeyRow& row);
-  // Replaces the room's key, which can contain the room's name, with a hash that find_key() still finds.
-  // Reads the keys of all imported conversations.
+  // Replaces the room's import key with its SHA-256 hash. This is done when the room is deleted, because the
+  // key can contain the room's name, which must not stay in the state. Given the original key, find_key()
+  // still finds the row, so a later import does not bring the room back.
+  //
+  // The cost of a call grows with the number of imported conversations, because the table has no index by id.
   void conceal_key_of(RoomId room);
 
   [[nodiscard]] std::optional<ImportLockRow> find_lock(ConversationId conversation);
@@ -51,7 +56,8 @@ class ImportTable {
 
  private:
   // The last inserted key and the greatest stored key of the scope that most recently received a message key.
-  // Message keys are never deleted, and a rollback clears this cache.
+  // The cache cannot become stale, because message keys are never deleted, and the rollback of a transaction
+  // clears the cache.
   struct MessageKeyCache {
     ImportScope scope;
     std::string last_inserted;
