@@ -1,10 +1,18 @@
-// DeliveryTracker checks that every watch stream receives each of its messages exactly once, and measures the
-// delivery latency. It identifies a message by its position. Streams may receive a message before its sender
-// learns that position. A message is forgotten once its send has been acknowledged and all its streams
-// have received it.
+// The two classes in this file together check that every watch stream receives each message of its account
+// exactly once.
 //
-// Counting the events of each message is enough, because each stream's StreamChecker first filters out
-// duplicates and events that are meant for other accounts.
+// Each stream has its own StreamChecker, which rejects a message that is a duplicate, is out of order, or
+// belongs to other accounts. Only the messages that pass this check are reported to the DeliveryTracker,
+// which all streams share.
+//
+// DeliveryTracker finds missing deliveries and measures the delivery latency. It identifies a message by its
+// log position, and calls the arrival of one message at one stream an event. The checkers ensure that a
+// stream reports a message at most once, and only if the message belongs to the stream's account. To know
+// whether all expected streams have received a message, the tracker therefore only needs to count the
+// message's events, and does not record which streams they came from.
+//
+// An event can arrive before the sender has received the acknowledgement, which contains the position. The
+// tracker forgets a message once the send has been acknowledged and all expected events have arrived.
 //
 // Both classes are passive and not thread-safe. WatcherPool guards its tracker with a mutex.
 #pragma once
@@ -55,8 +63,10 @@ class DeliveryTracker {
   // Clears the latency histograms, for example after a warm-up. Messages in flight are still tracked.
   void reset_latencies();
 
-  // Latencies from the start of a send to its arrival at each stream, from the start of a send to its arrival
-  // at the last stream, and from its acknowledgement to its arrival at the last stream.
+  // from_send() measures the time from the start of a send until the message arrives at a stream, with one
+  // sample for each stream. The other two histograms have one sample for each message, and measure the time
+  // until the last stream has received it: from_send_to_last() from the start of the send, and
+  // from_ack_to_last() from the acknowledgement.
   [[nodiscard]] const Histogram& from_send() const { return from_send_; }
   [[nodiscard]] const Histogram& from_send_to_last() const { return from_send_to_last_; }
   [[nodiscard]] const Histogram& from_ack_to_last() const { return from_ack_to_last_; }

@@ -28,7 +28,7 @@ struct LeaderInfo {
 // Polls for the leader on its own thread, so that a load test can run meanwhile. Thread-safe.
 class LeaderPoller {
  public:
-  // `options` must include a token.
+  // `options` must include a session token, with which the poller authenticates its status requests.
   explicit LeaderPoller(client::ClientOptions options);
 
   // Returns the leader of the highest term in which a leader was seen, or nullopt if none was seen yet.

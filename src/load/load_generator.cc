@@ -26,7 +26,8 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::milliseconds kFirstAttemptTimeout{2'000};  // Doubles with each retry.
+// The timeout of an operation's first attempt. It doubles with each of the first five retries.
+constexpr std::chrono::milliseconds kFirstAttemptTimeout{2'000};
 constexpr std::size_t kConnectionsPerServer = 2;
 constexpr std::int32_t kPageSize = 20;
 
@@ -110,8 +111,10 @@ class LoadGenerator::Engine {
   ServerAffinity affinity_;
   std::optional<RateSchedule> schedule_;
   std::mt19937_64 random_{std::random_device{}()};
-  std::int64_t clock_offset_ms_ = 0;  // The cluster's time minus the local time, if the local clock is wrong.
-  std::string recipient_;             // The recipient of all sends. Empty for random recipients.
+  // The cluster's time minus the local time, which is added to the timestamp in each new request id. It stays
+  // zero until a node rejects a request id because its timestamp is too far from the cluster's time.
+  std::int64_t clock_offset_ms_ = 0;
+  std::string recipient_;  // The recipient of all sends. Empty for random recipients.
   grpc::CompletionQueue queue_;
   std::vector<std::unique_ptr<Caller>> callers_;
   std::vector<Caller*> idle_callers_;
@@ -223,7 +226,8 @@ void LoadGenerator::Engine::step(Time until, LoadStats& stats) {
   }
 }
 
-// Starts the retries and new operations that are due. Returns the time at which the next of them will be due.
+// Starts the retries and new operations that are due. Returns the time at which the next retry or new
+// operation can start, or Time::max() if none is scheduled. While all clients are busy, only retries count.
 LoadGenerator::Time LoadGenerator::Engine::start_due(Time now, LoadStats& stats) {
   while (!retries_.empty() && retries_.top().first <= now) {
     Caller* const caller = retries_.top().second;

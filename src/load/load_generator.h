@@ -56,12 +56,13 @@ class LoadGenerator {
   LoadGenerator(const LoadGenerator&) = delete;
   LoadGenerator& operator=(const LoadGenerator&) = delete;
 
-  // Generates load until `until`, or until `max_operations` operations have ended. Operations that are in
-  // flight then stay in flight for the next call.
+  // Generates load until the time `until`, or until `max_operations` operations have ended. Operations that
+  // are still in flight on return are not cancelled. A later run_until() or drain_until() continues them.
   void run_until(Time until, LoadStats& stats);
   // Starts no new operations, and waits until those in flight have ended. Returns false if some are still in
-  // flight at `until`. If all clients are busy, the operations that are due but have not started are recorded
-  // with the time that they waited.
+  // flight at `until`. With a fixed rate, operations may be overdue because all clients are busy when this
+  // method is called. Each such operation is counted in LoadStats::not_started, and the time that it has
+  // waited is recorded as its latency.
   bool drain_until(Time until, LoadStats& stats);
   // Cancels the remaining operations, and records each as an error with the time that it has taken so far.
   void cancel_remaining(LoadStats& stats);

@@ -13,8 +13,12 @@ namespace parley::load {
 // The statistics of one kind of operation: sends or reads.
 struct OperationStats {
   std::uint64_t acknowledged = 0;
-  std::uint64_t errors = 0;  // Operations that were refused or ran out of time.
-  Histogram latencies;  // From when an operation was due until it ended. Includes timeouts, but not refusals.
+  // The number of operations that were refused, timed out, or were cancelled by the load generator.
+  std::uint64_t errors = 0;
+  // The time from when each operation was due until it ended. Refused operations are left out, but those that
+  // timed out or were cancelled are included. An operation that is counted in LoadStats::not_started is
+  // included with the time that it had waited.
+  Histogram latencies;
 
   void add(const OperationStats& other) {
     acknowledged += other.acknowledged;

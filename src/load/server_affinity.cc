@@ -42,9 +42,9 @@ void ServerAffinity::on_response(std::size_t server) {
 
 void ServerAffinity::on_failure(std::size_t server, Time now) {
   Server& entry = servers_[server];
-  // Postpone the next probe only if the server was healthy until now, or if this failure is that of a probe.
-  // Other failures, such as those of the calls that were in flight when the server failed, must not double
-  // the backoff again.
+  // Postpone the next probe only if the server was healthy until now, or if this is the first failure since a
+  // probe started. Other failures, such as those of the calls that were in flight when the server failed,
+  // must not double the backoff again.
   if (entry.is_healthy || entry.is_being_probed) {
     entry.next_probe_at = now + entry.backoff;
     entry.backoff = std::min(entry.backoff * 2, skip_.max);

@@ -29,10 +29,10 @@ class StreamObserver {
   // Called for the first response on each connection. `is_first` is true if no node has served this stream
   // before.
   virtual void on_served(bool is_first) = 0;
-  // Called for each message that the stream receives, unless it is a duplicate or is meant for other
-  // accounts.
+  // Called for each chat message that the stream receives and its StreamChecker accepts.
   virtual void on_event(std::uint64_t position) = 0;
-  // Called when the stream receives a duplicate, or a message that is meant for other accounts.
+  // Called for each chat message that the stream's StreamChecker rejects, because the message is a duplicate,
+  // is out of order, or belongs to other accounts.
   virtual void on_unexpected_event(StreamChecker::Verdict verdict) = 0;
   // Called when a connection fails. `was_served` is false if the node had sent no response on it yet.
   virtual void on_lost(bool was_served, const std::string& reason) = 0;
@@ -66,7 +66,8 @@ class WatchStream {
   // Advances the HTTP exchange, handles the events that have arrived, and waits for the socket again.
   void advance();
   void advance_when_ready();
-  // Handles all complete envelopes that have arrived. Returns false if the stream has ended.
+  // Handles all complete envelopes that have arrived. If an envelope ends the stream or cannot be parsed,
+  // this method calls fail_over() and returns false.
   [[nodiscard]] bool parse_envelopes();
   void handle_response(const v1::WatchResponse& response);
   void fail_over(const std::string& reason);

@@ -16,8 +16,8 @@
 namespace parley::load {
 namespace {
 
-// The most streams that are waiting at once to be served for the first time. This many start together, and
-// whenever one of them is first served, the next stream starts.
+// The maximum number of streams that have started but not yet received their first response. The pool starts
+// this many streams together, and starts one more whenever a stream receives its first response.
 constexpr std::size_t kMaxOpeningStreams = 200;
 constexpr std::chrono::seconds kResolveTimeout{2};
 

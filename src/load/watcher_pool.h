@@ -31,8 +31,10 @@ struct WatcherPoolOptions {
 };
 
 struct WatcherStats {
-  std::size_t served = 0;  // The number of streams that are connected to a node and being served now.
-  std::size_t lost = 0;    // How often a stream lost its connection or failed to connect.
+  // The number of streams that are being served, which means that they have received a response on their
+  // current connection.
+  std::size_t served = 0;
+  std::size_t lost = 0;  // How often a stream lost its connection or failed to connect.
   std::string last_loss_reason;
   std::uint64_t repeated = 0;
   std::uint64_t foreign = 0;
@@ -51,14 +53,16 @@ class WatcherPool {
   WatcherPool(const WatcherPool&) = delete;
   WatcherPool& operator=(const WatcherPool&) = delete;
 
-  // Registers a send between the watched accounts, whose streams should then receive the message.
+  // Records an acknowledged send, so that the pool expects the message on every stream of its sender and its
+  // recipient. The account indexes in `sent` must refer to WatcherPoolOptions::accounts.
   void on_sent(const AcknowledgedSend& sent);
 
   [[nodiscard]] WatcherStats stats() const;
   [[nodiscard]] DeliveryTracker deliveries() const;
   void reset_latencies();
-  // wait_served() waits until all streams are being served, and wait_delivered() until no event is missing.
-  // Both return false on timeout.
+  // wait_served() waits until all streams are being served (see WatcherStats::served). wait_delivered() waits
+  // until every message that was passed to on_sent() has arrived at all streams that expect it. Both return
+  // false on timeout.
   [[nodiscard]] bool wait_served(std::chrono::milliseconds timeout) const;
   [[nodiscard]] bool wait_delivered(std::chrono::milliseconds timeout) const;
 

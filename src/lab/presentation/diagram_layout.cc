@@ -29,7 +29,8 @@ constexpr std::size_t kMinBurstMessages = 50;
 constexpr std::size_t kMaxBurstLines = 160;
 constexpr Duration kIdleTime{100};  // A pause of at least this length appears as a small gap.
 // The minimum vertical distance from an arrow's start to its end. Replies have their own, smaller minimum.
-// The arrows of a broadcast share a starting point, and would lie on top of each other if they were level.
+// Arrows must slope, because the arrows of a broadcast share a starting point and would lie on top of each
+// other if they were horizontal.
 constexpr int kMinArrowDrop = 11;
 constexpr int kMinReplyDrop = 7;
 constexpr int kLastsToTheEnd = 1 << 30;
@@ -251,8 +252,9 @@ class LayoutBuilder {
     return events;
   }
 
-  // The diagram normally shows only a count of a step's repeated messages (`summarized_`). If at least
-  // kMinBurstMessages of them were delivered, this also draws a sample of them, as a "burst".
+  // Draws a sample of the delivered messages in `summarized_` as a Burst, followed by the number of all
+  // messages in `summarized_`. Does nothing if fewer than kMinBurstMessages were delivered. In that case
+  // build() adds only the number, at the end of the step.
   void add_burst() {
     std::vector<const Transmission*> messages;
     for (const std::size_t event : summarized_) {
@@ -324,12 +326,12 @@ class LayoutBuilder {
   DiagramLayout layout_;
   LabelPlacer placer_;
   LaneSides sides_{};
-  // The indexes of the current step's messages that merely repeat an earlier message. The diagram shows their
-  // number instead of drawing each of them.
+  // The indexes in RunRecord::events of the current step's messages that are marked Visibility::summarized.
+  // The diagram shows their number instead of an arrow for each of them.
   std::vector<std::size_t> summarized_;
   std::multimap<Duration, ArrowInFlight> in_flight_;  // By the time of arrival.
-  // The last send that was drawn, so that the next arrow of the same broadcast can share its starting point.
-  // Null once a label, a burst or a step's caption has been drawn below that send.
+  // The event of the network message that was drawn last, so that the next arrow of the same broadcast can
+  // share its starting point. Null once a label, a burst or a step's caption has been drawn below that point.
   const Event* previous_send_ = nullptr;
   // The time of the latest event that was drawn in this step.
   std::optional<Duration> previous_time_;

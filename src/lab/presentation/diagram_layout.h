@@ -83,8 +83,8 @@ struct PartitionSpan {
   int bottom = 0;
 };
 
-// A bundle of lines that stands for the many repeated messages of one step, which are not drawn as individual
-// arrows (see event_selection.h). The lines show an evenly spaced sample of those messages.
+// A bundle of lines that stands for one step's summarized messages (see Visibility::summarized), which get no
+// arrows of their own. The lines show an evenly spaced sample of those messages, without the lost ones.
 struct Burst {
   Box box;
   // For each line, the columns (lanes) of its sender and its receiver in the diagram.

@@ -17,8 +17,9 @@ using Repetitions = std::vector<std::size_t>;
 // Removes the election term from a note, so that notes that differ only in their term are grouped together.
 std::string without_term(const std::string& phrase) { return phrase.substr(0, phrase.find(" term ")); }
 
-// The simulator adds final reads after the schedule's last step. Omits their requests and messages, and any
-// result that equals the same user's previous result.
+// Hides most events of the final reads, which the simulator makes in the epilogue after the schedule's last
+// step. Within the epilogue, this function omits the start of each read, every network message after the
+// first read has started, and each read result that has the same user and content as the result before it.
 void omit_final_reads(const RunRecord& record, std::vector<Visibility>& visibility) {
   bool have_begun = false;
   const Completion* previous = nullptr;
@@ -56,9 +57,9 @@ std::vector<Visibility> select_events(const RunRecord& record) {
           .push_back(index);
     }
   }
-  // Each list in `notes` and `messages` holds the repetitions of one event within a step. The first
-  // repetition stays visible. So does the last, which is usually the attempt that succeeds, unless the list
-  // consists of lost messages.
+  // Each list in `notes` and `messages` is one group of similar events. The first event of a group stays
+  // visible. The last event also stays visible, because it is usually the attempt that succeeds. In a group
+  // of lost messages no attempt succeeded, so only the first stays visible.
   for (const auto& [key, events] : notes) {
     for (std::size_t i = 1; i + 1 < events.size(); ++i) visibility[events[i]] = Visibility::omitted;
   }

@@ -10,8 +10,9 @@
 
 namespace parley::lab {
 
-// Chooses the positions of a diagram's labels and arrow ends, from top to bottom. Each method returns a
-// position at or below all positions that were returned earlier.
+// Chooses the positions of a diagram's labels and arrow ends. The caller places these items in the order of
+// their events. An item may lie beside an earlier item, but its position is never more than a pixel above the
+// earlier item's position.
 class LabelPlacer {
  public:
   // Centers a label on `lane`, the vertical line of one node, as far as the diagram's edges allow.
@@ -37,8 +38,9 @@ class LabelPlacer {
  private:
   Box place(int left, int right, int height, int min_top);
 
-  int latest_y_ = 0;                            // The y coordinate of the event that was placed last.
-  std::array<int, kDiagramWidth> free_from_{};  // For each x, the y below which nothing is placed.
+  int latest_y_ = 0;  // The y coordinate of the event that was placed last.
+  // For each x, the y at which the free space begins, below all items that have been placed at that x.
+  std::array<int, kDiagramWidth> free_from_{};
 };
 
 }  // namespace parley::lab

@@ -1,4 +1,4 @@
-// Writes the shapes of a diagram as SVG elements. diagram_style.h defines how their classes look.
+// Writes the shapes of a diagram as SVG elements. diagram_style_sheet() defines their CSS classes.
 #pragma once
 
 #include <string>
