@@ -70,8 +70,11 @@ UntypedOutcome AdminClient::write_into(google::protobuf::Message& response,
   RequestIdField request_id(request, generator);
   WriteOutcomeTracker tracker(call.previously_unknown, request_id.generated_unix_ms());
   while (const auto failure = invoke(request, response, call, began)) {
+    const RetryDecision next = request_id.is_taken_by_another_request(failure->error)
+                                   ? tracker.on_request_id_reused(failure->error)
+                                   : tracker.on_error(*failure);
     // The tracker asks for a new id at most once, if this machine's clock is far from the cluster's time.
-    if (tracker.on_error(*failure) != RetryDecision::retry_with_new_id) {
+    if (next != RetryDecision::retry_with_new_id) {
       if (tracker.is_unknown()) {
         return Unknown{.error = tracker.error(), .request_id = request_id.value()};
       }

@@ -208,12 +208,9 @@ UntypedOutcome Client::Impl::write(Message& request, Message& response, const Ca
         failure->error.reason == "WRONG_NAME_OR_PASSWORD") {
       return Refused{failure->error};
     }
-    // REQUEST_ID_REUSED normally proves that this request was never executed. CreateAccount is the exception:
-    // repeating it with a different password gives the same error, although the account was created.
-    const bool is_id_reused = request.GetDescriptor() != v1::CreateAccountRequest::descriptor() &&
-                              failure->error.reason == "REQUEST_ID_REUSED";
-    const RetryDecision next =
-        is_id_reused ? tracker.on_request_id_reused(failure->error) : tracker.on_error(*failure);
+    const RetryDecision next = request_id.is_taken_by_another_request(failure->error)
+                                   ? tracker.on_request_id_reused(failure->error)
+                                   : tracker.on_error(*failure);
     failover.set_min_attempt_time(tracker.is_unknown() ? milliseconds(0) : kMinAttemptTime);
     if (failure->error.server_time_unix_ms != 0) {
       request_ids_.set_server_time(failure->error.server_time_unix_ms);

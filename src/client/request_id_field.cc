@@ -4,6 +4,7 @@
 
 #include "base/ensure.h"
 #include "base/request_id.h"
+#include "parley/v1/api.pb.h"
 
 namespace parley::client {
 
@@ -25,6 +26,13 @@ void RequestIdField::generate() {
   std::string id = generator_.generate();
   generated_unix_ms_ = base::parse_request_id(id)->unix_ms();
   request_.GetReflection()->SetString(&request_, field_, std::move(id));
+}
+
+bool RequestIdField::is_taken_by_another_request(const base::Error& error) const {
+  // Repeating CreateAccount with a different password also gives this error, although the account was
+  // created.
+  return error.reason == "REQUEST_ID_REUSED" &&
+         request_.GetDescriptor() != v1::CreateAccountRequest::descriptor();
 }
 
 }  // namespace parley::client

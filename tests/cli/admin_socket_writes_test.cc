@@ -48,6 +48,17 @@ TEST_F(CliAdminSocketWrites, OutcomeStaysUnknownIfTheRetryCannotReachTheLog) {
   EXPECT_EQ(run_as_operator({"admin", "registration", "open"}).exit_code, 3);
 }
 
+TEST_F(CliAdminSocketWrites, RequestIdOfADifferentWriteIsRefused) {
+  api_.node.lose_next_reply();
+  const auto unknown = run_as_operator({"admin", "registration", "open"});
+  const std::string request_id = request_id_after("--request-id ", unknown.err);
+
+  const auto other =
+      run_as_operator({"admin", "registration", "closed", "--request-id", request_id, "--json"});
+  EXPECT_EQ(other.exit_code, 1) << other.err;
+  EXPECT_THAT(other.err, HasSubstr("REQUEST_ID_REUSED"));
+}
+
 TEST_F(CliAdminSocketWrites, RetryOfACompletedDeletionExplainsWhyTheNameIsGone) {
   v1::CreateRoomRequest room;
   room.set_name("old");

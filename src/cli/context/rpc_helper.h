@@ -151,8 +151,8 @@ class RpcHelper {
   // prints the error and returns the exit code.
   [[nodiscard]] std::expected<std::string, ExitCode> find_web_app_url();
   // A command that deletes something by name looks the name up first, so its retry fails if the first attempt
-  // took effect. If `request_id` shows a retry and the lookup was refused, this function explains that to the
-  // user. Returns `lookup_code`.
+  // took effect. If the user gave --request-id and the lookup was refused, this function prints a note that
+  // the first attempt may have succeeded. Returns `lookup_code`.
   [[nodiscard]] ExitCode explain_lookup_for_deletion(ExitCode lookup_code, std::string_view request_id) const;
 
  private:
