@@ -82,9 +82,8 @@ std::vector<bool> select_kept_backups(const RetentionPolicy& policy,
 //   were rolled back. An operator who chose the wrong backup needs it to go back.
 // - A backup does not contain the retention policy, so a rebuilt machine starts with the default policy. The
 //   operator needs time to set the old policy again.
-// If `needs_space` is true, only the newest backup of each predecessor is kept in this way.
 void keep_backups_of_predecessors(const std::vector<ListedBackup>& backups, const Ownership& ownership,
-                                  bool needs_space, std::vector<bool>& is_kept) {
+                                  PredecessorProtection protection, std::vector<bool>& is_kept) {
   constexpr std::int64_t kGracePeriod_s = 30 * 86'400;
   if (creation_time_of(backups.front()) > ownership.since_unix_s + kGracePeriod_s) {
     return;
@@ -93,7 +92,8 @@ void keep_backups_of_predecessors(const std::vector<ListedBackup>& backups, cons
   for (std::size_t i = 0; i < backups.size(); ++i) {
     const base::ClusterId& cluster_id = backups[i].summary->contents.cluster_id;
     const bool is_newest_of_its_cluster = seen.insert(cluster_id).second;
-    if (cluster_id != ownership.cluster_id && (is_newest_of_its_cluster || !needs_space)) {
+    if (cluster_id != ownership.cluster_id &&
+        (is_newest_of_its_cluster || protection == PredecessorProtection::all_backups)) {
       is_kept[i] = true;
     }
   }
@@ -111,8 +111,8 @@ bool is_garbage(const std::string& name, const std::set<ObjectId>& referenced) {
 }  // namespace
 
 Result<PruneResult> prune_backups(const Repository& repository, const RetentionPolicy& policy,
-                                  const Ownership& ownership,
-                                  const std::optional<std::string>& verified_name) {
+                                  const Ownership& ownership, const std::optional<std::string>& verified_name,
+                                  PredecessorProtection protection) {
   auto backups = repository.list_backups();
   if (!backups) {
     return std::unexpected(backups.error());
@@ -135,7 +135,7 @@ Result<PruneResult> prune_backups(const Repository& repository, const RetentionP
   // A restore advances the log position, so positions also order a cluster's backups after its predecessors'.
   sort_by_position(*backups);
   std::vector<bool> is_kept = select_kept_backups(policy, *backups);
-  keep_backups_of_predecessors(*backups, ownership, /*needs_space=*/!verified_name, is_kept);
+  keep_backups_of_predecessors(*backups, ownership, protection, is_kept);
   const auto newest_complete = std::ranges::find(
       *backups, 0U, [](const ListedBackup& backup) { return backup.summary->contents.missing_blobs; });
   for (std::size_t i = 0; i < backups->size(); ++i) {

@@ -24,6 +24,13 @@ struct Ownership {
   std::int64_t since_unix_s = 0;
 };
 
+// Says which backups of each predecessor are protected from pruning for 30 days after
+// Ownership::since_unix_s.
+enum class PredecessorProtection : std::uint8_t {
+  all_backups,
+  newest_backup,  // For when the repository's disk is full.
+};
+
 struct PruneResult {
   std::size_t kept = 0;  // How many backups were kept, of those that the cluster may prune (see Ownership).
   std::size_t deleted = 0;
@@ -31,16 +38,16 @@ struct PruneResult {
 };
 
 // Deletes the backups in `ownership` that `policy` does not keep. `verified_name` is the backup that the
-// caller has just written and verified, or nullopt if the caller's backup failed for lack of space. If the
-// repository does not list `verified_name`, the call fails and deletes nothing. The backups' order is that of
-// their log positions. These backups are kept regardless of the policy:
+// caller has just written and verified, if any. If the repository does not list that backup, the call fails
+// and deletes nothing. The backups' order is that of their log positions. These backups are kept regardless
+// of the policy:
 // - the newest backup, and the backup `verified_name`;
 // - the newest backup that lacks no blob;
-// - for 30 days after `ownership.since_unix_s`, all backups of the predecessors. If space is lacking, only
-//   the newest backup of each predecessor is protected in that time.
-[[nodiscard]] Result<PruneResult> prune_backups(const Repository& repository, const RetentionPolicy& policy,
-                                                const Ownership& ownership,
-                                                const std::optional<std::string>& verified_name);
+// - the predecessors' backups that `protection` names.
+[[nodiscard]] Result<PruneResult> prune_backups(
+    const Repository& repository, const RetentionPolicy& policy, const Ownership& ownership,
+    const std::optional<std::string>& verified_name,
+    PredecessorProtection protection = PredecessorProtection::all_backups);
 
 // Deletes the data objects that no manifest needs, and returns their total size in bytes. These include the
 // objects of an interrupted backup, which the next backup would otherwise reuse. Fails with ErrorKind::busy

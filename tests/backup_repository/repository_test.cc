@@ -27,8 +27,6 @@ constexpr base::ClusterId kOurCluster{.bytes = {1}};
 constexpr base::ClusterId kOtherCluster{.bytes = {2}};
 constexpr RetentionPolicy kKeepOne{.recent = 1, .daily = 0, .weekly = 0, .monthly = 0};
 constexpr RetentionPolicy kKeepThreeDays{.recent = 0, .daily = 3, .weekly = 0, .monthly = 0};
-// The `verified_name` for prune_backups() when a backup has failed for lack of space.
-constexpr std::nullopt_t kAfterLackOfSpace = std::nullopt;
 constexpr const char* kSecret = "correct horse battery staple";
 
 class RepositoryTest : public ::testing::Test {
@@ -199,8 +197,8 @@ TEST_F(RepositoryTest, MisdatedBackupDoesNotMakeAPredecessorSeemToBeRunning) {
   write_on_day(400, kOtherCluster);
   const std::string theirs = write_on_day(1, kOtherCluster);
   const std::string ours = write_on_day(2);
-  ASSERT_EQ(outcome_of(prune_backups(open(), kKeepOne, {kOurCluster, {kOtherCluster}, time_on_day(2)},
-                                     kAfterLackOfSpace)),
+  ASSERT_EQ(outcome_of(prune_backups(open(), kKeepOne, {kOurCluster, {kOtherCluster}, time_on_day(2)}, ours,
+                                     PredecessorProtection::newest_backup)),
             "success");
   EXPECT_THAT(open().backup_names().value(), ElementsAre(ours, theirs));
 }
@@ -512,10 +510,10 @@ TEST_F(RepositoryTest, PruningSparesOtherClustersAndForeignFiles) {
 TEST_F(RepositoryTest, PredecessorsBackupsArePrunedOnlyIfItHasStopped) {
   ASSERT_EQ(outcome_of(write(monday, kOtherCluster)), "success");
   ASSERT_EQ(outcome_of(write(monday, kOtherCluster)), "success");
-  ASSERT_EQ(outcome_of(write(monday)), "success");
+  const std::string ours = write(monday)->name;
   const auto deleted_if_replaced_ago = [&](std::int64_t ago_s) {
     const Ownership ownership{kOurCluster, {kOtherCluster}, now_unix_s - ago_s};
-    return prune_backups(open(), kKeepOne, ownership, kAfterLackOfSpace)->deleted;
+    return prune_backups(open(), kKeepOne, ownership, ours, PredecessorProtection::newest_backup)->deleted;
   };
   EXPECT_EQ(deleted_if_replaced_ago(90), 0U);
   // Only one of the predecessor's two backups is deleted, because its newest backup stays for 30 days.

@@ -11,6 +11,9 @@
 namespace parley::operations {
 namespace {
 
+constexpr std::int64_t kStart_unix_s = 1'800'000'000;
+constexpr const char* kNoSpaceForTheCopy = "not enough disk space: 900 MiB are free, 2000 MiB are needed";
+
 class BackupAttemptTest : public ::testing::Test {
  public:
   BackupAttemptTest() {
@@ -22,18 +25,16 @@ class BackupAttemptTest : public ::testing::Test {
   std::string back_up(int blobs) {
     ++attempts;
     chat = {"state " + std::to_string(attempts), backup_repository::numbered_blobs(attempts * 100, blobs)};
-    const base::ClusterId cluster_id{.bytes = {1}};
     const BackupSourceFactory open_source = [&](const std::stop_token&) -> backup::SourceResult {
       if (!source_error.empty()) {
         return std::unexpected(source_error);
       }
       elapsed_s += copy_duration_s;
-      return std::make_unique<backup_repository::FakeSource>(chat, cluster_id, attempts);
+      return std::make_unique<backup_repository::FakeSource>(chat, record.cluster_id, attempts);
     };
-    const auto now_unix_s = [this] { return 1'800'000'000 + attempts + elapsed_s; };
-    const auto result =
-        run_backup_attempt({settings, unused_sender, open_source, now_unix_s, {.cluster_id = cluster_id}},
-                           access, stop.get_token());
+    const auto now_unix_s = [this] { return kStart_unix_s + attempts + elapsed_s; };
+    const auto result = run_backup_attempt({settings, unused_sender, open_source, now_unix_s, record}, access,
+                                           stop.get_token());
     return result ? "success" : result.error();
   }
 
@@ -59,6 +60,7 @@ class BackupAttemptTest : public ::testing::Test {
 
   const test::TestFolder folder;
   BackupSettings settings;
+  BackupRecord record{.cluster_id = {.bytes = {1}}};
   backup_repository::FakeS3 unused_sender;
   const backup_repository::RepositoryAccess access{std::make_shared<backup_repository::FolderStore>(
       folder.path(), [this](const std::filesystem::path&) { return measure(); })};
@@ -110,9 +112,28 @@ TEST_F(BackupAttemptTest, LoweringBackupKeepAlsoFreesSpaceForTheCopyOfTheState) 
   source_error = "this node cannot apply committed entries";
   EXPECT_EQ(back_up(1), source_error);
   EXPECT_EQ(count_objects("data/"), 6);
-  source_error = "not enough disk space: 900 MiB are free, 2000 MiB are needed";
+  source_error = kNoSpaceForTheCopy;
   EXPECT_THAT(back_up(1), ::testing::HasSubstr(source_error));
   EXPECT_EQ(count_objects("data/"), 3);
+}
+
+TEST_F(BackupAttemptTest, OnlyAFullBackupDiskEndsTheProtectionOfAPredecessorsBackups) {
+  for (int backup = 0; backup < 3; ++backup) {
+    ASSERT_EQ(back_up(1), "success");
+  }
+  record = {
+      .cluster_id = {.bytes = {2}}, .predecessors = {record.cluster_id}, .since_unix_s = kStart_unix_s + 60};
+  elapsed_s = 60;
+  settings.keep.recent = 1;
+
+  source_error = kNoSpaceForTheCopy;
+  EXPECT_EQ(back_up(1), source_error);
+  EXPECT_EQ(count_objects("backups/"), 3);
+
+  source_error = "";
+  max_objects = 10;
+  EXPECT_THAT(back_up(1), ::testing::HasSubstr("try again"));
+  EXPECT_EQ(count_objects("backups/"), 1);
 }
 
 TEST_F(BackupAttemptTest, InterruptedBackupKeepsItsObjectsForTheNextAttempt) {

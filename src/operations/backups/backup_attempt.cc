@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
+#include <utility>
 #include <vector>
 
 #include "backup_repository/pruner.h"
@@ -14,30 +15,41 @@ namespace parley::operations {
 namespace {
 
 using backup_repository::ErrorKind;
+using backup_repository::PredecessorProtection;
 using backup_repository::Repository;
 using backup_repository::WrittenBackup;
 
+// Says why no backup was written.
+struct WriteFailure {
+  enum class Cause : std::uint8_t { data_disk_full, backup_disk_full, other };
+  Cause cause = Cause::other;
+  std::string message;
+};
+
 // Copies the node's state, and writes the backup from that copy. The copy is deleted when this function
 // returns, so it does not take up space during pruning.
-backup_repository::Result<WrittenBackup> copy_and_write(const BackupAttempt& attempt,
-                                                        const Repository& repository) {
+std::expected<WrittenBackup, WriteFailure> copy_and_write(const BackupAttempt& attempt,
+                                                          const Repository& repository) {
+  using enum WriteFailure::Cause;
   const std::int64_t started_unix_s = attempt.now_unix_s();
   const auto source = attempt.open_source(repository.stop());
   if (!source) {
-    // The copy of the state may have failed because backups in a folder on the same disk use up the space.
-    // Report that as no_space, so that the caller tries to free some. open_source() returns its errors only
-    // as text, so match the message of node::FreeSpaceMonitor::check_free_space().
-    const bool may_be_crowded_out = source.error().contains("not enough disk space") &&
-                                    !backup_repository::is_s3_location(attempt.settings.repository.location);
-    return backup_repository::fail(may_be_crowded_out ? ErrorKind::no_space : ErrorKind::failed,
-                                   source.error());
+    // open_source() returns its errors only as text, so match the message of
+    // node::FreeSpaceMonitor::check_free_space().
+    const bool lacks_space = source.error().contains("not enough disk space");
+    return std::unexpected(WriteFailure{lacks_space ? data_disk_full : other, source.error()});
   }
-  return backup_repository::write_backup(repository, **source,
-                                         {.origin = attempt.claimed.origin,
-                                          .node = attempt.claimed.lease.holder,
-                                          .now_unix_s = attempt.now_unix_s,
-                                          .started_unix_s = started_unix_s,
-                                          .spot_check = attempt.claimed.spot_check});
+  auto written = backup_repository::write_backup(repository, **source,
+                                                 {.origin = attempt.claimed.origin,
+                                                  .node = attempt.claimed.lease.holder,
+                                                  .now_unix_s = attempt.now_unix_s,
+                                                  .started_unix_s = started_unix_s,
+                                                  .spot_check = attempt.claimed.spot_check});
+  if (!written) {
+    const bool lacks_space = written.error().kind == ErrorKind::no_space;
+    return std::unexpected(WriteFailure{lacks_space ? backup_disk_full : other, written.error().message});
+  }
+  return *std::move(written);
 }
 
 std::vector<std::string> warnings_about(const WrittenBackup& written, const Repository& repository) {
@@ -99,9 +111,10 @@ std::size_t prune_repository(const BackupAttempt& attempt, const Repository& rep
 // Frees space after a backup did not fit, and returns text to append to the error. Pruning helps mainly if
 // the operator has lowered backup-keep. Garbage collection deletes the objects of the failed backup, and
 // those of backups that the operator has deleted.
-std::string reclaim_space(const BackupAttempt& attempt, const Repository& repository) {
-  const auto pruned = backup_repository::prune_backups(repository, attempt.settings.keep,
-                                                       ownership_of(attempt.claimed), std::nullopt);
+std::string reclaim_space(const BackupAttempt& attempt, const Repository& repository,
+                          PredecessorProtection protection) {
+  const auto pruned = backup_repository::prune_backups(
+      repository, attempt.settings.keep, ownership_of(attempt.claimed), std::nullopt, protection);
   const auto freed_bytes = pruned ? backup_repository::collect_garbage(
                                         repository, {attempt.claimed.cluster_id, attempt.now_unix_s})
                                   : std::unexpected(pruned.error());
@@ -112,6 +125,22 @@ std::string reclaim_space(const BackupAttempt& attempt, const Repository& reposi
                pruned->kept, base::format_size(*freed_bytes));
   return pruned->deleted == 0 ? ""
                               : ". Expired backups have now been deleted, and the cluster will try again";
+}
+
+// Frees space if that could help the next attempt, and returns the error message for the operator.
+std::string handle_failure(const BackupAttempt& attempt, const Repository& repository,
+                           const WriteFailure& failure) {
+  using enum WriteFailure::Cause;
+  if (failure.cause == backup_disk_full) {
+    return failure.message + reclaim_space(attempt, repository, PredecessorProtection::newest_backup);
+  }
+  // A backup folder may be on the data disk, so pruning it may help. But it may also be on another disk, so
+  // a full data disk does not justify deleting a predecessor's backups early.
+  if (failure.cause == data_disk_full &&
+      !backup_repository::is_s3_location(attempt.settings.repository.location)) {
+    return failure.message + reclaim_space(attempt, repository, PredecessorProtection::all_backups);
+  }
+  return failure.message;
 }
 
 }  // namespace
@@ -127,12 +156,12 @@ BackupAttemptResult run_backup_attempt(const BackupAttempt& attempt,
                                        const backup_repository::RepositoryAccess& access,
                                        const std::stop_token& stop) {
   const auto repository = Repository::open_for_writing(access, stop);
-  const auto written =
-      repository ? copy_and_write(attempt, *repository) : std::unexpected(repository.error());
+  if (!repository) {
+    return std::unexpected(repository.error().message);
+  }
+  const auto written = copy_and_write(attempt, *repository);
   if (!written) {
-    const bool lacks_space = repository && written.error().kind == ErrorKind::no_space;
-    return std::unexpected(written.error().message +
-                           (lacks_space ? reclaim_space(attempt, *repository) : ""));
+    return std::unexpected(handle_failure(attempt, *repository, written.error()));
   }
   const backup_repository::BackupSummary& summary = written->summary;
   spdlog::info("wrote and verified the backup {} in {}, adding {}: {}", written->name,
