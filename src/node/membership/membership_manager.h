@@ -53,8 +53,8 @@ class MembershipManager {
   // offline, or that it may wipe its rolled-back log and rejoin.
   [[nodiscard]] MembershipNews on_removal_message(const raft::Member& from, const RemovalMessage& message,
                                                   SteadyTime now);
-  // Records whether a node, which may be this one, has enough free space and an intact state. Pass false
-  // also for a peer that reports that it is not eligible to lead.
+  // Records whether a node, which may be this one, has enough free space and an intact state. A peer reports
+  // an unusable state only as being ineligible to lead, so pass false for every ineligible peer.
   void set_has_space_and_intact_state(base::NodeId id, bool value) { candidacies_[id].is_sound = value; }
   // Records the format of this node's state. Any format after the first proves that all members can read the
   // list of removed members.
