@@ -273,8 +273,10 @@ TEST_F(Connect, ClientDisconnectDoesNotCancelWrite) {
   EXPECT_TRUE(wait_until([&] { return api_.node.writes() == before + 1; }));
 }
 
-// The gateway does not read from an HTTP/1.1 connection during a call, so it notices a disconnect before the
-// response only over HTTP/2. ChangePassword reads before it writes, so the write begins after the disconnect.
+// The gateway does not read from an HTTP/1.1 connection while it handles a unary call, so only over HTTP/2
+// can it notice a disconnect before it responds to such a call. ChangePassword reads the state before it
+// writes, and the test holds that read, so the write begins only after the gateway has noticed the
+// disconnect.
 TEST_F(Connect, Http2DisconnectDoesNotCancelWrite) {
   const User alice = api_.create_account("alice");
   const auto before = api_.node.writes();

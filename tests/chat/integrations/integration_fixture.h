@@ -35,7 +35,8 @@ class IntegrationFixture : public TeamFixture {
     EXPECT_EQ(result.verdict, Verdict::done);
     return result.position;
   }
-  // Applies the command as the operator. It is not retried, so this function is fast enough for long loops.
+  // Applies the command once, as the operator. Unlike as_admin(), this function does not apply the command a
+  // second time and compare the state before and after, so it is fast enough for long loops.
   template <class Kind>
   CommandResult as_operator(auto... fields) {
     return harness_.apply(Kind{harness_.new_request_key(), std::nullopt, Origin{}, std::move(fields)...});

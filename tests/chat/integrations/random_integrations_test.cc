@@ -131,8 +131,8 @@ TEST(IntegrationsUnderRandomCommands, KeepTheirInvariantsAndReplayToTheSameState
     for (int step = 1; step <= 800; ++step) {
       commands.step();
       if (commands.pick(20) == 0) {
-        // A failed commit rolls the latest commands back, so the cached settings and bots must be dropped
-        // too.
+        // Make a commit fail. The state machine then rolls back the uncommitted commands, and must also clear
+        // its caches of settings and bots, which may hold the effects of those commands.
         harness.apply(Tick{});
         vfs.fail_writes_after(0, SQLITE_IOERR_WRITE);
         ASSERT_FALSE(harness.machine().commit().has_value());

@@ -73,7 +73,8 @@ TEST_F(SendRateLimits, ARefusalChangesNothingAndItsRetrySucceedsLater) {
 TEST_F(SendRateLimits, RetriesRefusalsAndRetractionsCostNothing) {
   administer<SetRateLimits>(RateLimit{1, 3});
   EXPECT_EQ(try_post(bot_, {.room = RoomId(9'999)}).verdict, Verdict::no_such_room);
-  const MessageId message = post(bot_);  // post() and expect_done() also retry their commands.
+  // post() and expect_done() apply each command twice, so these calls also check that a retry costs nothing.
+  const MessageId message = post(bot_);
   expect_done<ChangeMessage>(bot_, message, MessageChange::edit, "new text");
   expect_done<ChangeMessage>(bot_, message, MessageChange::react, "👍");
   EXPECT_EQ(harness_.apply_as<ChangeMessage>(bot_, message, MessageChange::pin).verdict,

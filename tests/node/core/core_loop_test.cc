@@ -205,8 +205,9 @@ TEST_F(CoreLoopTest, RetriesBootstrapOfferUntilLinkAcceptsIt) {
 }
 
 // Node 4 has an empty log and has reached only this node, which must forward its join request to the leader.
-// A node does that only if the leader's Hello shows that it supports such requests. Nodes 2 and 3, which lead
-// in turn, sent their only Hellos before the bootstrap, so those early Hellos must count.
+// A node forwards a join request only if the leader's Hello shows that the leader supports such requests.
+// Nodes 2 and 3, which lead in turn, sent their only Hellos before the bootstrap, so this node must remember
+// those early Hellos.
 TEST_F(CoreLoopTest, ForwardsJoinRequestToEachNewLeader) {
   bootstrap_cluster();
   ports_.has_links = true;
@@ -523,8 +524,9 @@ class SingleNodeCoreLoopTest : public ::testing::Test {
         .permit = {}});
     run_iteration(std::move(events));
   }
-  // Expects that exactly `writes` entries were passed on for applying since the set-up, each with its writer,
-  // and that all entries were passed on in order and without gaps.
+  // Expects that the core loop has submitted exactly `writes` entries for applying since the fixture's setup.
+  // Each of these entries must carry the PendingWrite that waits for its result, and no earlier entry may
+  // carry one. All entries, including the earlier ones, must be in log order and without gaps.
   void expect_writes_applied(std::size_t writes) {
     ASSERT_EQ(ports_.applied.size(), applied_at_start_ + writes);
     for (std::size_t i = 0; i < ports_.applied.size(); ++i) {
@@ -534,8 +536,9 @@ class SingleNodeCoreLoopTest : public ::testing::Test {
     }
   }
 
-  // The number of writes that a test makes while a queue is full. Each write advances the time by one tick,
-  // so many more would make the disk count as stalled.
+  // The number of writes that a test makes while a queue is full. The number must be small, because each
+  // write advances the time by one tick, and the disk counts as stalled once a batch has waited for more than
+  // half an election timeout.
   static constexpr std::size_t kWrites = 3;
 
   const raft::FlowConfig flow_;
@@ -606,7 +609,7 @@ TEST_F(SingleNodeCoreLoopTest, ResubmitsEntriesAndReadsInOrderAfterApplyQueueWas
 
 // Everything that has an expiry must eventually expire, such as the stored results in scenario J16 of
 // tests/scenarios.md. Cluster time that no entry records is lost when the leader changes. An idle cluster has
-// no other entries, so the leader must propose a Tick every hour.
+// no other entries, so the leader must propose a Tick every hour while anything is waiting to expire.
 TEST_F(SingleNodeCoreLoopTest, IdleLeaderLogsClusterTimeHourlyWhileExpiryIsPending) {
   ASSERT_GT(applied_at_start_, 0U) << "the node is the leader";
   now_ += std::chrono::hours(3);
