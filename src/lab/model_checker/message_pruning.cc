@@ -11,9 +11,10 @@ bool has_body(const raft::Message& message) {
   return (std::holds_alternative<Bodies>(message.body) || ...);
 }
 
-// Returns true if `message` is a response that can no longer affect the receiver. `message` must have the
-// receiver's term, and that term must be safe from a crash. Within such a term, a node is a candidate, and
-// then perhaps the leader, only once, so it never needs the responses for a role that it has left.
+// Returns true if `message` is a response that can no longer affect the receiver. The caller must ensure that
+// `message` has the receiver's current term, and that no crash can return the receiver to an earlier term.
+// The receiver then cannot start another election for its current term. After the receiver has stopped being
+// a candidate or the leader in this term, it therefore never needs the responses for that role again.
 bool is_useless_response(const raft::Message& message, const NodeFacts& receiver, const Bounds& bounds) {
   if (has_body<raft::VoteResponse>(message)) return receiver.role != raft::Role::candidate;
   if (const auto* response = std::get_if<raft::HeartbeatResponse>(&message.body)) {

@@ -25,8 +25,9 @@ struct Reductions {
 
 struct Options {
   Reductions reductions;
-  // The search gives up when it has stored more states than this. A state of a single node counts as several
-  // states of the cluster, because it is larger. The default needs less than 4 GB of memory.
+  // The search gives up when it has stored more states than this. The search stores states of the cluster and
+  // states of single nodes. A node state is much larger, so it counts as kStatesPerNodeState cluster states
+  // (see search.cc). The default needs less than 4 GB of memory.
   std::uint64_t max_states = 15'000'000;
 };
 
@@ -50,7 +51,8 @@ struct TraceStep {
 struct Violation {
   Property property = Property::core_invariants;
   std::string explanation;
-  // A path from the initial state, with the fewest possible steps that change a node's state.
+  // A shortest path from the initial state to the violation. Only the steps that change a node's state count
+  // towards the length of a path.
   std::vector<TraceStep> trace;
 };
 

@@ -6,9 +6,9 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// The maximum length of each list in `lists_`, whose states are checked for whether they subsume a new state
-// (see visited_states.h). The limit makes adding a state take constant time. A state that is dropped from a
-// full list subsumes no further states, which makes the search larger but not wrong.
+// The maximum length of each list in `lists_`. add() searches one such list for a state that subsumes the new
+// state (see visited_states.h), so this limit makes adding a state take constant time. A state that is
+// dropped from a full list subsumes no further states, which makes the search larger but not wrong.
 constexpr std::size_t kMaxListLength = 256;
 
 }  // namespace

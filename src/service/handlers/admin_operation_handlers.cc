@@ -25,9 +25,9 @@ base::Error outcome_not_seen_error() {
                                "cluster status to see whether it completed.");
 }
 
-// Rewrites a refusal from forwarding an admin operation to the leader. The call forwarder's messages are
-// meant for other calls, which are forwarded only when this node's state is unusable, and do not tell the
-// operator what to do.
+// Rewrites the refusal of a forwarded admin operation, so that the message tells the operator what to do. The
+// call forwarder's own messages are written for other calls, which a node forwards only when its state is
+// unusable.
 base::Error translate_forwarding_error(base::Error error) {
   if (error.node_problem == base::NodeProblem::no_leader || error.reason == "DEADLINE_EXCEEDED") {
     return base::refused(base::Code::unavailable, "NO_LEADER",

@@ -74,8 +74,9 @@ base::Result<chat::HookKind> find_hook_kind(chat::Reader& reader, chat::HookId i
 }
 
 // Proposes `command` with a new secret, and returns that secret to the caller. The log never contains the
-// secret itself. For an incoming hook, it contains the token's hash. For the other kinds, it contains a
-// random salt, from which the nodes derive the signing secret with the root key.
+// secret itself. For an incoming hook, the secret is a token, and the log contains the token's hash. For the
+// other kinds, the log contains a random salt, and the nodes derive the signing secret from that salt and the
+// root key.
 void write_with_new_hook_secret(const auto& call, chat::HookKind kind, auto command) {
   auto write = [call, command = std::move(command)](const chat::LinkHash& stored,
                                                     const std::string& secret) mutable {

@@ -1,5 +1,5 @@
-// The handlers of ImportService, except for the upload of chunks. The method table admits only the operator
-// to them.
+// The handlers of ImportService, except for the upload of chunks. The method table allows only the operator
+// to call these methods.
 #include <atomic>
 #include <boost/mp11/algorithm.hpp>
 #include <memory>

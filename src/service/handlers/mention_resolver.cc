@@ -62,10 +62,14 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
       parse(permit);
       return;
     }
-    // Mentions are resolved here only from state format 5 on. The cached format is below 5, but after a
-    // restart it may be stale. If it is also below format 2 (`teams`, which introduced rooms),
-    // require_format() reads the state to refresh it. Requiring format 5 would reject valid calls in an older
-    // cluster. Requiring format 2 rejects no valid call, because mentions exist only in rooms.
+    // Decide whether to resolve the mentions or to propose the commands with their mentions absent. A command
+    // may carry resolved mentions only if state format 5 is usable: either the state has reached that format,
+    // or all members report that they support it.
+    //
+    // The cached format may be out of date, because after a restart it is 1 until a read updates it. If the
+    // cached format is below 2 (`teams`), require_format() updates it by reading the state. Requiring format
+    // 2 rejects no valid call, because room messages and edits need that format anyway. Requiring format 5
+    // would reject valid calls in an older cluster.
     require_format(call_, chat::StateFormat::teams, [self = shared_from_this(), permit] {
       is_format_usable(*self->call_, chat::StateFormat::fifth) ? self->parse_later(permit) : self->propose_();
     });
@@ -120,8 +124,9 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
   const std::vector<MentionTarget> targets_;
   std::move_only_function<void()> propose_;
   std::size_t next_ = 0;  // The index in `targets_` of the first message whose mentions are not resolved yet.
-  // Caches the online members of each room, for @here. A request to edit a message names no room, so its list
-  // is stored under room id zero. Rooms cannot be mixed up that way, because a call edits only one message.
+  // Caches the online members of each room, for @here. A request to edit a message names no room, so the list
+  // for an edit is stored under room id zero. That id never stands for two different rooms, because a call
+  // edits only one message.
   std::map<chat::RoomId, std::vector<chat::AccountId>> online_by_room_;
 };
 

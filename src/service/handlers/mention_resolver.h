@@ -38,8 +38,8 @@ struct MentionTarget {
 void add_mention_target(chat::SendMessage& message, std::vector<MentionTarget>& targets);
 
 // Fills in the mentions of `targets`, and then calls `propose` on any thread, unless the call fails.
-// `propose` must own the commands to which the targets point. The mentions stay absent while a node lacks
-// support for state format 5, and the state machine then applies its older rules.
+// `propose` must own the commands to which the targets point. If state format 5 is not usable (see
+// is_format_usable()), the mentions stay absent, and the state machine applies its older rules.
 //
 // The calls of one session reach `propose` in the order of their arrival here, even if they have no targets.
 void resolve_mentions(const CallBasePtr& call, std::vector<MentionTarget> targets,

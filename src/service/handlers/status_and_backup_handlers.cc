@@ -23,7 +23,8 @@ void fill_status(const Service::State& service, v1::GetStatusResponse& out) {
   out.set_version(service.options.version);
 }
 
-// Clears a flag when the stream that holds it is closed, which happens when the client goes away.
+// Sets `is_open` to false when a stream is closed, for example because the client has disconnected. The
+// stream holds this object as its subscription, and destroys the object when the stream is closed.
 class OpenStreamMarker final : public node::Subscription {
  public:
   explicit OpenStreamMarker(std::shared_ptr<std::atomic<bool>> is_open) : is_open_(std::move(is_open)) {}

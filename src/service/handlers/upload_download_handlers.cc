@@ -61,9 +61,10 @@ bool has_chunk_shape(const auto& request) {
          request.data().size() <= base::kChunkBytes;
 }
 
-// Calls `then` once this node's status shows every change of membership that precedes the call's completed
-// writes, or fails the call. A leader's log has all those entries. A follower receives a write's result from
-// the leader, possibly long before its own log has them, and so waits for a read barrier.
+// Waits until this node's status shows every membership change that comes before the call's completed writes
+// in the log, and then calls `then`. Fails the call if the wait fails. A leader need not wait, because its
+// log already has those changes. A follower can receive a write's result from the leader long before its own
+// log has the changes, so a follower waits for a read barrier.
 void once_membership_is_current(const CallBasePtr& call, std::move_only_function<void()> then) {
   if (call->node().status().is_leader) {
     then();
@@ -81,8 +82,9 @@ void once_membership_is_current(const CallBasePtr& call, std::move_only_function
       });
 }
 
-// Stores the chunk's bytes, and records that in the log. The bytes go to a majority of the voters, to the
-// file store, or during a move to both.
+// Stores the chunk's bytes, and then records in the log that they are stored. The bytes go either to a
+// majority of the voters or to the file store. While files are being moved to or from the file store, the
+// bytes may go to both places.
 //
 // Repeats both steps if the membership has changed in the meantime (rule 20). The copies may then be on only
 // a minority of the new voters, and a new voter's catch-up may have run before the log recorded the chunk.
