@@ -1,8 +1,9 @@
 // AdminClient sends an operator's requests to the node on this machine, over the admin socket in the node's
 // data folder. No token is needed, because any process that can open the socket counts as the operator.
-// Unlike Client, it never retries a call that may have taken effect. It retries while a node that has just
-// started is not part of a cluster yet. If `waits_for_leader` is set, it also retries while there is no
-// leader. Each call blocks. Several threads may make calls at once.
+// Unlike Client, AdminClient never retries a call that may have taken effect. It retries for up to 5 seconds
+// while a node that has just started is not part of a cluster yet. If `waits_for_leader` is set, it also
+// retries while there is no leader. Both kinds of retry end after half of the call's timeout at the latest.
+// Each call blocks. Several threads may make calls at once.
 #pragma once
 
 #include <chrono>

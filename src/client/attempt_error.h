@@ -17,8 +17,9 @@ enum class Delivery : std::uint8_t {
 struct AttemptError {
   base::Error error;
   Delivery delivery = Delivery::uncertain;
-  // True if the address leads to a port that does not serve the API, such as a peer port, or to a node of
-  // another cluster. Such a server did not execute the request, and another server may succeed.
+  // True if the address leads to a port that does not serve the API, such as a peer port, or to a node that
+  // rejects the client's token as malformed, as a node of another cluster does. Such a server did not execute
+  // the request, and another server may succeed.
   bool is_foreign = false;
 };
 

@@ -26,8 +26,9 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-// The least time that must remain before a write is retried, if all its attempts so far were refused. A
-// shorter attempt could time out, and turn a definite refusal into an unknown outcome.
+// If all attempts of a write were refused so far, the write is retried only if more than this time remains
+// until the call's deadline. An attempt with less time could time out, and turn a definite refusal into an
+// unknown outcome.
 constexpr milliseconds kMinAttemptTime{100};
 
 std::size_t first_server(const ClientOptions& options) {

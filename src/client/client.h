@@ -31,9 +31,10 @@ struct ClientOptions {
   std::vector<base::Address> servers;         // Must not be empty.
   std::string token;                          // Empty if not logged in.
   std::chrono::milliseconds timeout{10'000};  // For a whole call, including all retries.
-  // The timeout of a call's first attempt. It doubles with each retry. A node that loses its leader needs up
-  // to 2.6 s to refuse a write for that reason. The default timeout is longer than 2.6 s, so that the write
-  // gets this definite refusal instead of timing out with an unknown outcome.
+  // The timeout of a call's first attempt. It doubles with each of the first five retries. A node that loses
+  // its leader needs up to 2.6 s to refuse a write for that reason. The default of `attempt_timeout` is
+  // longer than 2.6 s, so that the write gets this definite refusal instead of timing out with an unknown
+  // outcome.
   std::chrono::milliseconds attempt_timeout{4'000};
   std::chrono::milliseconds connect_timeout{1'000};
   std::chrono::milliseconds keepalive_interval{2'000};
@@ -61,8 +62,8 @@ struct CallOptions {
   // (see client/foreign_servers.h). A write whose outcome is unknown keeps retrying regardless.
   std::optional<std::chrono::milliseconds> unreachable_timeout;
   bool previously_unknown = false;  // Set this if an earlier call with the same request id ended as Unknown.
-  // If false, a write ends as Unknown as soon as an attempt may have taken effect. Use this for a method
-  // without a request id whose repetition would do harm.
+  // If false, a write is not retried after a failed attempt that may have taken effect, and ends as Unknown.
+  // Use this for a method without a request id if repeating the write would do harm.
   bool retries_unknown_outcome = true;
 };
 
@@ -82,7 +83,7 @@ class Client {
   [[nodiscard]] std::size_t server_count() const;
 
   // write() and read() call any unary method of the API. The type of `request` selects the method. write()
-  // generates a request id if the request's own is empty.
+  // generates a request id if `request` has the field `request_id` and that field is empty.
   template <class Response>
   WriteOutcome<Response> write(auto request, const CallOptions& call = {}) {
     Response response;

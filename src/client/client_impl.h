@@ -31,13 +31,14 @@ class Client::Impl {
   UntypedOutcome write(Message& request, Message& response, const CallOptions& call);
   std::optional<base::Error> read(const Message& request, Message& response, const CallOptions& call);
 
-  // The following methods are public because the class Watch calls them too.
+  // The next five methods are public because the class Watch calls them too.
   [[nodiscard]] const ClientOptions& options() const { return options_; }
   [[nodiscard]] const Connection& connection(std::size_t server) const { return *connections_[server]; }
   [[nodiscard]] std::size_t pick_server(std::optional<std::size_t> avoid);
   void record_health(std::size_t server, bool is_healthy);
   void authorize(grpc::ClientContext& context) const;
-  // Pins the first non-empty cluster id. Returns an error if `cluster_id` is not empty and differs from it.
+  // Remembers the first non-empty `cluster_id` that it receives. Returns an error if a later `cluster_id` is
+  // not empty and differs from the remembered id.
   [[nodiscard]] std::optional<base::Error> check_cluster(const std::string& cluster_id);
 
   void set_token(std::string token);

@@ -72,7 +72,8 @@ class FailoverState {
   int attempt_count_ = 0;
   int node_error_count_ = 0;  // The number of errors returned by nodes of the caller's cluster.
   ForeignServers foreign_servers_;
-  // The latest error, not counting those from foreign servers.
+  // The latest error that did not come from a foreign server, such as a peer port or a node of another
+  // cluster (see client/foreign_servers.h).
   std::optional<base::Error> latest_error_;
   // The latest UNAVAILABLE error that came in a node's response, as opposed to one that reports a failed
   // connection.

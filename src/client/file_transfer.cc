@@ -51,15 +51,16 @@ class ChunkCalls {
     std::future<base::Result<Response>> response;
   };
 
-  // When a call's time is up, the client returns the error of the last attempt, which may be a lost
-  // connection.
+  // UNAVAILABLE also counts as running out of time. When a call's time is up, the client returns the error of
+  // a failed attempt, and that error is UNAVAILABLE if the attempt lost its connection.
   static bool has_run_out_of_time(const base::Error& error) {
     return error.code == base::Code::deadline_exceeded || error.code == base::Code::unavailable;
   }
 
   // Waits for the other calls, and then repeats the oldest call alone. If the connection has become slow, all
-  // chunks in flight can time out together, although each would succeed alone. The call is repeated up to
-  // kMaxChunkRepeats times, because it first queues behind what the other calls left in the socket's buffer.
+  // chunks in flight can time out together, although each would succeed alone. A repeated call can time out
+  // too, because it queues behind the data that the other calls left in the socket's buffer. The call is
+  // therefore repeated up to kMaxChunkRepeats times, for as long as it fails with DEADLINE_EXCEEDED.
   base::Result<Response> repeat_oldest_alone() {
     for (const Call& other : calls_ | std::views::drop(1)) {
       other.response.wait();

@@ -1,7 +1,10 @@
-// ForeignServers records which of the configured servers are foreign. A foreign server can never serve this
-// client: it is either not a client port (a peer port, for example) or a node of another cluster. A call or
-// watch moves on to the other servers, and treats a foreign server's error as final only once all servers are
-// foreign.
+// ForeignServers records which of the configured servers are foreign. A foreign server is an address that
+// cannot serve this client, because it is either not a client port (a peer port, for example) or a node of
+// another cluster. The client assumes that a node belongs to another cluster if the node rejects the client's
+// token as malformed. A damaged token therefore makes the nodes of the right cluster count as foreign too.
+//
+// A call or watch moves on to the other servers, and treats a foreign server's error as final only once all
+// servers are foreign.
 //
 // Each call and each watch has its own instance. Not thread-safe. Internal to the client library.
 #pragma once

@@ -9,10 +9,10 @@
 
 namespace parley::client {
 
-// Converts the status of a failed call, which must not be OK. `server` is the name to use in error messages.
-// The error's fields come from the ErrorInfo in the status details (a google.rpc.Status). Without an
-// ErrorInfo, it is uncertain whether a node received the request, so the outcome is unknown. The exception is
-// a response that the server has no such method.
+// Converts the status of a failed call. `status` must not be OK. `server` is the name to use in error
+// messages. The error's fields come from the ErrorInfo in the status details (a google.rpc.Status). Without
+// an ErrorInfo, it is uncertain whether a node received the request, so the outcome is unknown. There is one
+// exception: if the status says that the server has no such method, the outcome is a refusal.
 [[nodiscard]] AttemptError to_attempt_error(const grpc::Status& status,
                                             const std::string& server = "the server");
 

@@ -12,21 +12,22 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Probing starts once the node has been out of contact with a majority for this long. An election takes less
-// time, and is no reason to leave a node.
+// The first probe waits until the watched node's data is this old (see on_heartbeat()). An election takes
+// less time, and is no reason to leave a node.
 constexpr milliseconds kGracePeriod{3'000};
 // A writable node counts as far behind once its data is this old. For example, a node with a stalled disk
 // still forwards writes to the leader, but sends no events for them. The watch moves only to a node whose
 // data is younger than kGracePeriod, so watches do not circle between nodes that are all slow.
 constexpr milliseconds kFarBehindAge{6'000};
 constexpr milliseconds kProbeTimeout{1'500};
-// The pause between two rounds of probes, each of which tries all other servers. It starts at
-// kFirstProbePause, and doubles up to kMaxProbePause. If no server is in contact with a majority, the watch
-// stays where it is.
+// One round of probes tries all servers except the watched one. The pause between two rounds starts at
+// kFirstProbePause, and doubles up to kMaxProbePause. As long as no probed server is writable and up to date,
+// the watch stays at its current node.
 constexpr milliseconds kFirstProbePause{500};
 constexpr milliseconds kMaxProbePause{4'000};
 
-// Returns the time since the node last heard from a majority, or the maximum duration if it never has.
+// Returns the age of the node's data, which says how far the data may be out of date. Returns the maximum
+// duration if the node has not confirmed its state with a majority since it started.
 milliseconds age_of(const v1::AsOf& as_of) {
   return as_of.has_age_ms() ? milliseconds(as_of.age_ms()) : milliseconds::max();
 }

@@ -1,7 +1,7 @@
 // MajorityProbe finds a better server for a watch whose node is cut off from the majority or far behind. Such
 // a node keeps sending heartbeats, so the stream never fails and the watch would stay there forever. While
-// the heartbeats show that the node is not writable or is far behind, the probe requests the status of each
-// other server in turn, until it finds one that is writable and up to date.
+// the heartbeats show that the node is not writable or is far behind, MajorityProbe asks the other servers
+// for their status, one at a time, until it finds a server that is writable and up to date.
 //
 // Each stream of a Watch has one probe, which shares the stream's completion queue. Used only on the watch's
 // thread. Internal to src/client.

@@ -29,8 +29,8 @@ void RequestIdField::generate() {
 }
 
 bool RequestIdField::is_taken_by_another_request(const base::Error& error) const {
-  // Repeating CreateAccount with a different password also gives this error, although the account was
-  // created.
+  // CreateAccount is an exception. Repeating it with a different password also gives REQUEST_ID_REUSED,
+  // although the earlier request with this id did create the account.
   return error.reason == "REQUEST_ID_REUSED" &&
          request_.GetDescriptor() != v1::CreateAccountRequest::descriptor();
 }

@@ -24,7 +24,8 @@ class RequestIdField {
   [[nodiscard]] std::optional<std::int64_t> generated_unix_ms() const { return generated_unix_ms_; }
   // Writes a new id into the request, which must have the field.
   void generate();
-  // Returns true if `error` proves that a different request has this id, so that this one was never executed.
+  // Returns true if `error` proves that a different request has already used this request id. In that case,
+  // the request that this object manages was never executed.
   [[nodiscard]] bool is_taken_by_another_request(const base::Error& error) const;
 
  private:

@@ -1,13 +1,13 @@
 // TransferWindow decides how many chunks of a file transfer may be in flight at once.
 //
 // More chunks in flight hide the round-trip time, and let the nodes share log writes and syncs among chunks.
-// On a slow connection they only compete for the bandwidth, until all of them time out. The window therefore
-// has three ranges:
+// On a slow connection the chunks only compete for the bandwidth, until all of them time out. The window
+// therefore starts at 1 chunk, and is adjusted after each response:
 //
-// - It is 1 at the start, and after the transfer has waited more than 500 ms for the next response.
-// - Otherwise it is at least 4.
-// - It grows by one, up to 16, for each call that takes at most 500 ms from its request to its response.
-//   It shrinks by one for each slower call.
+// - If the transfer was blocked on the response for more than 500 ms, the window becomes 1.
+// - Otherwise the window grows by one if the call took at most 500 ms from its request to its response, and
+//   shrinks by one if the call took longer. The result is then clamped to between 4 and 16, so a window of 1
+//   jumps to 4.
 //
 // Not thread-safe.
 #pragma once

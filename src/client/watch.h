@@ -59,9 +59,10 @@ class Watch {
   Watch(const Watch&) = delete;
   Watch& operator=(const Watch&) = delete;
 
-  // Cancels the current stream as if its node had failed, so that the watch resumes at another node.
+  // Cancels the current stream as if its node had failed. The watch then resumes, preferably at another node.
   void switch_server();
-  // Returns the position of the last event or heartbeat that the handler has processed.
+  // Returns the log position up to which the handler has processed events and heartbeats, or zero if it has
+  // processed none yet. Typing events do not count.
   [[nodiscard]] std::uint64_t position() const;
 
  private:

@@ -66,7 +66,8 @@ RetryDecision WriteOutcomeTracker::on_error(const AttemptError& attempt) {
     error_ = error;
     error_.outcome = base::Outcome::unknown;
   } else {
-    // Only this attempt was refused. If an earlier attempt's outcome is unknown, the write's stays unknown.
+    // This attempt had no effect, but its error says nothing about earlier attempts. If the outcome of the
+    // write was unknown before, it stays unknown.
     error_ = error;
     error_.outcome = unknown_ ? base::Outcome::unknown : base::Outcome::refused;
   }

@@ -1,5 +1,6 @@
-// The exit codes of `parley`, on which scripts may rely (see docs/cli.md). In a command with several steps,
-// "no effect" applies only to the step that failed.
+// The exit codes of `parley`, on which scripts may rely (see docs/cli.md). Some codes mean that the command
+// had no effect. In a command with several steps, that holds only for the step that failed: earlier steps may
+// have taken effect.
 #pragma once
 
 #include <cstdint>

@@ -4,8 +4,9 @@
 
 namespace parley::cli {
 
-// Sets LC_CTYPE to the environment's locale if that uses UTF-8, and otherwise to C.UTF-8. Number formatting
-// is not affected. Call before starting any thread.
+// Sets LC_CTYPE to the environment's locale if that locale uses UTF-8. Otherwise sets LC_CTYPE to C.UTF-8,
+// and also sets the environment variable LC_ALL to C.UTF-8, which child processes inherit. The number
+// formatting of this process is not affected. Call this function before starting any thread.
 void use_utf8();
 
 }  // namespace parley::cli
