@@ -84,8 +84,7 @@ std::vector<bool> select_kept_backups(const RetentionPolicy& policy,
 //   operator needs time to set the old policy again.
 void keep_backups_of_predecessors(const std::vector<ListedBackup>& backups, const Ownership& ownership,
                                   PredecessorProtection protection, std::vector<bool>& is_kept) {
-  constexpr std::int64_t kGracePeriod_s = 30 * 86'400;
-  if (creation_time_of(backups.front()) > ownership.since_unix_s + kGracePeriod_s) {
+  if (creation_time_of(backups.front()) > ownership.since_unix_s + kPredecessorProtection_s) {
     return;
   }
   std::set<base::ClusterId> seen;

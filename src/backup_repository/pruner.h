@@ -24,11 +24,14 @@ struct Ownership {
   std::int64_t since_unix_s = 0;
 };
 
-// Says which backups of each predecessor are protected from pruning for 30 days after
-// Ownership::since_unix_s.
+// How long after Ownership::since_unix_s the predecessors' backups are protected from pruning.
+// prune_backups() measures this time by the date of the newest backup.
+inline constexpr std::int64_t kPredecessorProtection_s = 30 * 86'400;
+
+// Says which backups of each predecessor are protected during that time.
 enum class PredecessorProtection : std::uint8_t {
   all_backups,
-  newest_backup,  // For when the repository's disk is full.
+  newest_backup,  // For when space must be freed.
 };
 
 struct PruneResult {

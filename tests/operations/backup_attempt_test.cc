@@ -38,6 +38,18 @@ class BackupAttemptTest : public ::testing::Test {
     return result ? "success" : result.error();
   }
 
+  // Makes three backups, and then continues as a restored cluster whose policy keeps only one backup.
+  void restore_after_three_backups() {
+    for (int backup = 0; backup < 3; ++backup) {
+      ASSERT_EQ(back_up(1), "success");
+    }
+    elapsed_s = 60;
+    record = {.cluster_id = {.bytes = {2}},
+              .predecessors = {record.cluster_id},
+              .since_unix_s = kStart_unix_s + elapsed_s};
+    settings.keep.recent = 1;
+  }
+
   [[nodiscard]] int count_objects(const std::string& prefix) const {
     int count = 0;
     const auto add = [&count](const backup_repository::ListedObject&) {
@@ -117,20 +129,30 @@ TEST_F(BackupAttemptTest, LoweringBackupKeepAlsoFreesSpaceForTheCopyOfTheState) 
   EXPECT_EQ(count_objects("data/"), 3);
 }
 
-TEST_F(BackupAttemptTest, OnlyAFullBackupDiskEndsTheProtectionOfAPredecessorsBackups) {
-  for (int backup = 0; backup < 3; ++backup) {
-    ASSERT_EQ(back_up(1), "success");
-  }
-  record = {
-      .cluster_id = {.bytes = {2}}, .predecessors = {record.cluster_id}, .since_unix_s = kStart_unix_s + 60};
-  elapsed_s = 60;
+TEST_F(BackupAttemptTest, FullDataDiskDoesNotPruneABucket) {
+  ASSERT_EQ(back_up(1), "success");
+  ASSERT_EQ(back_up(1), "success");
+  settings.repository.location = "s3://bucket";
   settings.keep.recent = 1;
-
   source_error = kNoSpaceForTheCopy;
+  EXPECT_EQ(back_up(1), source_error);
+  EXPECT_EQ(count_objects("backups/"), 2);
+}
+
+TEST_F(BackupAttemptTest, FullDataDiskSparesAPredecessorsBackupsForThirtyDays) {
+  restore_after_three_backups();
+  source_error = kNoSpaceForTheCopy;
+  elapsed_s += 29 * 86'400;
   EXPECT_EQ(back_up(1), source_error);
   EXPECT_EQ(count_objects("backups/"), 3);
 
-  source_error = "";
+  elapsed_s += 2 * 86'400;
+  EXPECT_THAT(back_up(1), ::testing::HasSubstr("try again"));
+  EXPECT_EQ(count_objects("backups/"), 1);
+}
+
+TEST_F(BackupAttemptTest, FullBackupDiskPrunesAPredecessorsBackupsAtOnce) {
+  restore_after_three_backups();
   max_objects = 10;
   EXPECT_THAT(back_up(1), ::testing::HasSubstr("try again"));
   EXPECT_EQ(count_objects("backups/"), 1);

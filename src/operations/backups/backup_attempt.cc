@@ -134,13 +134,18 @@ std::string handle_failure(const BackupAttempt& attempt, const Repository& repos
   if (failure.cause == backup_disk_full) {
     return failure.message + reclaim_space(attempt, repository, PredecessorProtection::newest_backup);
   }
-  // A backup folder may be on the data disk, so pruning it may help. But it may also be on another disk, so
-  // a full data disk does not justify deleting a predecessor's backups early.
-  if (failure.cause == data_disk_full &&
-      !backup_repository::is_s3_location(attempt.settings.repository.location)) {
-    return failure.message + reclaim_space(attempt, repository, PredecessorProtection::all_backups);
+  if (failure.cause != data_disk_full ||
+      backup_repository::is_s3_location(attempt.settings.repository.location)) {
+    return failure.message;
   }
-  return failure.message;
+  // The backup folder may be on the data disk, so pruning it may help. But it may also be on another disk, so
+  // a full data disk does not justify deleting a predecessor's backups early. Use the clock to tell when
+  // their protection ends, because the date of the newest backup does not advance while every attempt fails.
+  const bool has_protection_ended =
+      attempt.now_unix_s() > attempt.claimed.since_unix_s + backup_repository::kPredecessorProtection_s;
+  const auto protection =
+      has_protection_ended ? PredecessorProtection::newest_backup : PredecessorProtection::all_backups;
+  return failure.message + reclaim_space(attempt, repository, protection);
 }
 
 }  // namespace
