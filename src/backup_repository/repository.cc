@@ -86,8 +86,8 @@ Result<Descriptor> recover_descriptor(ObjectStore& store, const Error& damage, c
 }
 
 // Sorts by the time in the name, and by log position within one second. A clock can be wrong, but a cluster's
-// log position only grows. So if a backup's time is later than that of a backup of the same cluster with a
-// higher position, the backup is sorted by the earliest such time instead of its own.
+// log position only grows. So each backup is sorted by the earliest of its own time and the times of its
+// cluster's backups with higher positions.
 void sort_newest_first(std::vector<ListedBackup>& backups) {
   std::ranges::stable_sort(backups, std::greater(), [](const ListedBackup& backup) {
     return backup.summary ? backup.summary->contents.position.value() : UINT64_MAX;

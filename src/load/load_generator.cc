@@ -227,7 +227,8 @@ void LoadGenerator::Engine::step(Time until, LoadStats& stats) {
 }
 
 // Starts the retries and new operations that are due. Returns the time at which the next retry or new
-// operation can start, or Time::max() if none is scheduled. While all clients are busy, only retries count.
+// operation can start, or Time::max() if none is scheduled. If an operation is due but all clients are busy,
+// only the retries are considered.
 LoadGenerator::Time LoadGenerator::Engine::start_due(Time now, LoadStats& stats) {
   while (!retries_.empty() && retries_.top().first <= now) {
     Caller* const caller = retries_.top().second;

@@ -152,7 +152,7 @@ class RpcHelper {
   [[nodiscard]] std::expected<std::string, ExitCode> find_web_app_url();
   // A command that deletes something by name looks the name up first, so its retry fails if the first attempt
   // took effect. If the user gave --request-id and the lookup was refused, this function prints a note that
-  // the first attempt may have succeeded. Returns `lookup_code`.
+  // the first attempt may have succeeded. It prints nothing with --json. Returns `lookup_code`.
   [[nodiscard]] ExitCode explain_lookup_for_deletion(ExitCode lookup_code, std::string_view request_id) const;
 
  private:

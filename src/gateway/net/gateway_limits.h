@@ -17,11 +17,11 @@ struct GatewayLimits {
   // `small_body_bytes` are rejected only at twice this limit.
   std::size_t max_incoming_body_bytes = 256UL * 1024 * 1024;
   std::size_t small_body_bytes = 64UL * 1024;
-  // Limits for the requests that wait for a worker, in each size class (see WorkerPool). If a connection
-  // already has a request waiting in the class, its next request is rejected if the class's total would
-  // exceed half of `max_worker_bytes`, or the connection's total would exceed its own limit. The other half
-  // is reserved for connections with nothing waiting. A rejected RPC fails with RESOURCE_EXHAUSTED, and a
-  // rejected post to an incoming hook gets the status 503.
+  // Limits for the requests that wait for a worker, in each size class (see WorkerPool). A request is
+  // rejected if its class would then hold more than `max_worker_bytes`. If the request's connection already
+  // has a request waiting in that class, the class's limit is only half as large, and the connection may hold
+  // at most `max_worker_bytes_per_connection`. A rejected RPC fails with RESOURCE_EXHAUSTED, and a rejected
+  // post to an incoming hook gets the status 503.
   std::size_t max_worker_bytes = 128UL * 1024 * 1024;
   std::size_t max_worker_bytes_per_connection = 32UL * 1024 * 1024;
   // The time for the headers of an HTTP/1.1 request. A new connection also has this long for its TLS
