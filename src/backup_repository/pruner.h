@@ -31,7 +31,7 @@ inline constexpr std::int64_t kPredecessorProtection_s = 30 * 86'400;
 // Says which backups of each predecessor are protected during that time.
 enum class PredecessorProtection : std::uint8_t {
   all_backups,
-  newest_backup,  // For when space must be freed.
+  newest_backup,  // The policy applies to all older backups, so that a full disk can be freed.
 };
 
 struct PruneResult {

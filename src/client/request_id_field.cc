@@ -29,8 +29,9 @@ void RequestIdField::generate() {
 }
 
 bool RequestIdField::is_taken_by_another_request(const base::Error& error) const {
-  // CreateAccount is an exception. Repeating it with a different password also gives REQUEST_ID_REUSED,
-  // although the earlier request with this id did create the account.
+  // REQUEST_ID_REUSED normally proves that another request has the id. For CreateAccount it does not:
+  // repeating that call with a different password gives the same error, although the earlier request with
+  // this id did create the account.
   return error.reason == "REQUEST_ID_REUSED" &&
          request_.GetDescriptor() != v1::CreateAccountRequest::descriptor();
 }

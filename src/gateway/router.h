@@ -74,7 +74,8 @@ class Router final : public RequestHandler {
   [[nodiscard]] std::shared_ptr<service::Outbox> begin_stream(const std::shared_ptr<Exchange>& exchange,
                                                               const CallInfo& call_info,
                                                               const std::optional<node::Deadline>& deadline);
-  // Calls `done` with the request's protobuf bytes: immediately if the message is small, else on a worker.
+  // Decodes the request, and calls `done` with its protobuf bytes or with an error. A small message is
+  // decoded immediately, and a large one on a worker thread.
   template <class Done>
   void decode(const Exchange& exchange, const CallInfo& call_info, Request& request, node::Deadline deadline,
               Done done);

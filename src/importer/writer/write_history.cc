@@ -59,7 +59,8 @@ class ConversationWriter {
   Status begin() { return placement_.load(); }
 
   Status add(Message message) {
-    // A message of an erased person is skipped, so it cannot mark where a member's hidden past ends.
+    // observe() chooses the messages that mark where each member's hidden past ends. Do not pass it a message
+    // of an erased person, because messages_.add() will not import that message.
     if (!context_.accounts.is_erased(context_.accounts.id_of(message.author))) {
       members_.observe(message);
     }

@@ -139,12 +139,13 @@ std::string handle_failure(const BackupAttempt& attempt, const Repository& repos
     return failure.message;
   }
   // The backup folder may be on the data disk, so pruning it may help. But it may also be on another disk, so
-  // a full data disk does not justify deleting a predecessor's backups early. Use the clock to tell when
-  // their protection ends, because the date of the newest backup does not advance while every attempt fails.
-  const bool has_protection_ended =
+  // a full data disk does not justify deleting a predecessor's backups early. The pruner measures the 30 days
+  // of protection by the date of the newest backup, which does not advance while every attempt fails. So once
+  // the clock shows that they are over, protect only each predecessor's newest backup.
+  const bool is_period_over =
       attempt.now_unix_s() > attempt.claimed.since_unix_s + backup_repository::kPredecessorProtection_s;
   const auto protection =
-      has_protection_ended ? PredecessorProtection::newest_backup : PredecessorProtection::all_backups;
+      is_period_over ? PredecessorProtection::newest_backup : PredecessorProtection::all_backups;
   return failure.message + reclaim_space(attempt, repository, protection);
 }
 

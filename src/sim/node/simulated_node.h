@@ -50,8 +50,9 @@ class SimulatedNode {
   // zero-based number `operation`, or at a random one, and restarts shortly afterwards. Does nothing if a
   // crash is already armed.
   void crash_during(DiskWork work, CrashKind kind, std::optional<std::uint64_t> operation = std::nullopt);
-  // Disarms crash_during(). If the disk fault has already fired, completes the crash and schedules the
-  // restart.
+  // Cancels the crash that crash_during() has armed. Such a crash first stops the simulated disk, and then
+  // ends the process. If the disk has already stopped, it is too late to cancel, so this method ends the
+  // process and schedules its restart.
   void cancel_pending_crash();
   // Replaces the disk with an empty one. The node must be down.
   void wipe();

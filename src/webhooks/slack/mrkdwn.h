@@ -21,7 +21,7 @@ struct MrkdwnOptions {
   Style style;  // Applies to all of the text.
 };
 
-// Appends `text` to the writer's current line.
+// Converts `text` from mrkdwn to Markdown, and appends the result to `writer`, starting on its current line.
 void write_mrkdwn(MarkdownWriter& writer, std::string_view text, const IdResolver& resolver,
                   const MrkdwnOptions& options = {});
 

@@ -38,8 +38,8 @@ export function toAttemptError(error: unknown): AttemptError {
   return { code: connect.code, message: connect.rawMessage, ...(info ? { info } : {}) };
 }
 
-// Whether the error is the state machine's verdict on a committed entry, which is so if it has a log
-// position. A retry with the same request id would get the same result.
+// Whether a retry with the same request id would get the same error. The server marks such an error by giving
+// it the log position of the entry that was refused.
 export const isFinal = (error: AttemptError): boolean =>
   error.info !== undefined && error.info.position !== 0n;
 

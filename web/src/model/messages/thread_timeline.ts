@@ -30,8 +30,9 @@ interface ThreadState {
   readonly readUpTo: bigint;
 }
 
-// Stands in for the cluster and log position of a preview's state, or of a state whose first message was not
-// found. With these values, the state is always accepted and never counts as outdated.
+// The source that #loadState() reports when it has no cluster id or log position: in a room's preview, or if
+// the thread's first message was not found. The position is the highest possible, so #accept() never rejects
+// that ThreadState as outdated.
 const kNoSource: ResponseSource = { clusterId: '', position: kMaxPosition };
 
 function withEvent(first: Message, { event }: WatchResponse): Message | undefined {

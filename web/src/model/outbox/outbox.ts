@@ -418,9 +418,8 @@ export class Outbox {
   async #fail(entry: OutboxEntry, error: AttemptError, isUnknown: boolean): Promise<void> {
     const reasonText = errorMessage({ reason: error.info?.reason ?? 'UNAVAILABLE', message: error.message });
     const failure = isUnknown ? "Couldn't confirm whether this message was sent." : reasonText;
-    // Offer the user a retry only if the send was refused before the log decided it. A retry uses the same
-    // request id, so it would fail in the same way if the refusal is final or the cluster has forgotten that
-    // id.
+    // Offer the user a retry only if the send is known to have had no effect and the refusal is not final. A
+    // retry uses the same request id, so it would get a final refusal again.
     const canRetry = !isUnknown && isRefused(error) && !isFinal(error);
     await this.#context.store.update(entry.sequence, (stored) => {
       const failed = stored.requestId === entry.requestId ? applyStep('fail', stored) : undefined;
