@@ -11,7 +11,7 @@
 namespace parley::operations {
 namespace {
 
-constexpr std::int64_t kStart_unix_s = 1'800'000'000;
+constexpr std::int64_t kStartTime_s = 1'800'000'000;
 constexpr const char* kNoSpaceForTheCopy = "not enough disk space: 900 MiB are free, 2000 MiB are needed";
 
 class BackupAttemptTest : public ::testing::Test {
@@ -32,7 +32,7 @@ class BackupAttemptTest : public ::testing::Test {
       elapsed_s += copy_duration_s;
       return std::make_unique<backup_repository::FakeSource>(chat, record.cluster_id, attempts);
     };
-    const auto now_unix_s = [this] { return kStart_unix_s + attempts + elapsed_s; };
+    const auto now_unix_s = [this] { return kStartTime_s + attempts + elapsed_s; };
     const auto result = run_backup_attempt({settings, unused_sender, open_source, now_unix_s, record}, access,
                                            stop.get_token());
     return result ? "success" : result.error();
@@ -46,7 +46,7 @@ class BackupAttemptTest : public ::testing::Test {
     elapsed_s = 60;
     record = {.cluster_id = {.bytes = {2}},
               .predecessors = {record.cluster_id},
-              .since_unix_s = kStart_unix_s + elapsed_s};
+              .since_unix_s = kStartTime_s + elapsed_s};
     settings.keep.recent = 1;
   }
 
