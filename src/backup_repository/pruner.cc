@@ -77,14 +77,10 @@ std::vector<bool> select_kept_backups(const RetentionPolicy& policy,
   return is_kept;
 }
 
-// Keeps the predecessors' backups for a month after a restore, for two reasons:
-// - After a restore of an older backup, a predecessor's newest backup is the only copy of the writes that
-//   were rolled back. An operator who chose the wrong backup needs it to go back.
-// - A backup does not contain the retention policy, so a rebuilt machine starts with the default policy. The
-//   operator needs time to set the old policy again.
+// Marks the backups that `protection` names as kept. `backups` must be sorted newest first.
 void keep_backups_of_predecessors(const std::vector<ListedBackup>& backups, const Ownership& ownership,
                                   PredecessorProtection protection, std::vector<bool>& is_kept) {
-  if (creation_time_of(backups.front()) > ownership.since_unix_s + kPredecessorProtection_s) {
+  if (protection == PredecessorProtection::none) {
     return;
   }
   std::set<base::ClusterId> seen;

@@ -24,15 +24,9 @@ struct Ownership {
   std::int64_t since_unix_s = 0;
 };
 
-// How long after Ownership::since_unix_s the predecessors' backups are protected from pruning.
-// prune_backups() measures this time by the date of the newest backup.
-inline constexpr std::int64_t kPredecessorProtection_s = 30 * 86'400;
-
-// Says which backups of each predecessor are protected during that time.
-enum class PredecessorProtection : std::uint8_t {
-  all_backups,
-  newest_backup,  // The policy applies to all older backups, so that a full disk can be freed.
-};
+// Says which backups of each predecessor (see Ownership) are kept even if the retention policy would delete
+// them.
+enum class PredecessorProtection : std::uint8_t { all_backups, newest_backup, none };
 
 struct PruneResult {
   std::size_t kept = 0;  // How many backups were kept, of those that the cluster may prune (see Ownership).

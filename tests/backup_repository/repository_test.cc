@@ -14,7 +14,6 @@
 namespace parley::backup_repository {
 namespace {
 
-using ::testing::_;
 using ::testing::AnyOf;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -520,18 +519,19 @@ TEST_F(RepositoryTest, PredecessorsBackupsArePrunedOnlyIfItHasStopped) {
   EXPECT_EQ(deleted_if_replaced_ago(0), 1U);
 }
 
-TEST_F(RepositoryTest, PredecessorsBackupsOutlastAStricterPolicyForThirtyDays) {
+TEST_F(RepositoryTest, ProtectedBackupsOfAPredecessorOutlastThePolicy) {
   const std::string older = write_on_day(1, kOtherCluster);
   const std::string newer = write_on_day(2, kOtherCluster);
-  const auto names_after_backup_on_day = [&](int day) {
-    const std::string name = write_on_day(day);
+  const std::string ours = write_on_day(3);
+  const auto names_after_pruning = [&](PredecessorProtection protection) {
     const Ownership ownership{kOurCluster, {kOtherCluster}, time_on_day(3)};
-    EXPECT_EQ(outcome_of(prune_backups(open(), kKeepOne, ownership, name)), "success");
+    EXPECT_EQ(outcome_of(prune_backups(open(), kKeepOne, ownership, ours, protection)), "success");
     return open().backup_names().value();
   };
-  EXPECT_THAT(names_after_backup_on_day(3), UnorderedElementsAre(older, newer, _));
-  EXPECT_THAT(names_after_backup_on_day(33), UnorderedElementsAre(older, newer, _));
-  EXPECT_THAT(names_after_backup_on_day(34), ElementsAre(Not(AnyOf(older, newer))));
+  EXPECT_THAT(names_after_pruning(PredecessorProtection::all_backups),
+              UnorderedElementsAre(older, newer, ours));
+  EXPECT_THAT(names_after_pruning(PredecessorProtection::newest_backup), UnorderedElementsAre(newer, ours));
+  EXPECT_THAT(names_after_pruning(PredecessorProtection::none), ElementsAre(ours));
 }
 
 TEST_F(RepositoryTest, CollectionWaitsForAnotherClustersUnfinishedBackup) {

@@ -139,12 +139,24 @@ TEST_F(BackupAttemptTest, FullDataDiskDoesNotPruneABucket) {
   EXPECT_EQ(count_objects("backups/"), 2);
 }
 
+TEST_F(BackupAttemptTest, PredecessorsBackupsOutlastAStricterPolicyForThirtyDays) {
+  restore_after_three_backups();
+  elapsed_s += (30 * 86'400) - 60;
+  ASSERT_EQ(back_up(1), "success");
+  EXPECT_EQ(count_objects("backups/"), 4);
+
+  elapsed_s += 120;
+  ASSERT_EQ(back_up(1), "success");
+  EXPECT_EQ(count_objects("backups/"), 1);
+}
+
 TEST_F(BackupAttemptTest, FullDataDiskSparesAPredecessorsBackupsForThirtyDays) {
   restore_after_three_backups();
+  ASSERT_EQ(back_up(1), "success");
   source_error = kNoSpaceForTheCopy;
   elapsed_s += 29 * 86'400;
   EXPECT_EQ(back_up(1), source_error);
-  EXPECT_EQ(count_objects("backups/"), 3);
+  EXPECT_EQ(count_objects("backups/"), 4);
 
   elapsed_s += 2 * 86'400;
   EXPECT_THAT(back_up(1), ::testing::HasSubstr("try again"));

@@ -74,13 +74,31 @@ backup_repository::Ownership ownership_of(const BackupRecord& record) {
   return {record.cluster_id, record.predecessors, record.since_unix_s};
 }
 
+// A restored cluster protects the backups of its predecessors, the clusters that it was restored from, for 30
+// days after its first backup attempt. There are two reasons:
+// - After a restore of an older backup, a predecessor's newest backup is the only copy of the writes that
+// were
+//   rolled back. An operator who chose the wrong backup needs it to go back.
+// - A backup does not contain the retention policy, so a rebuilt machine starts with the default policy. The
+//   operator needs time to set the old policy again.
+// If the backup disk is full, only the newest backup of each predecessor is protected, so that new backups
+// can fit.
+PredecessorProtection choose_protection(const BackupAttempt& attempt, bool is_backup_disk_full) {
+  constexpr std::int64_t kProtectionPeriod_s = 30 * 86'400;
+  if (attempt.now_unix_s() > attempt.claimed.since_unix_s + kProtectionPeriod_s) {
+    return PredecessorProtection::none;
+  }
+  return is_backup_disk_full ? PredecessorProtection::newest_backup : PredecessorProtection::all_backups;
+}
+
 // Prunes old backups and collects their garbage. Returns how many backups of this cluster and its
 // predecessors remain, or 0 if that is not known.
 std::size_t prune_repository(const BackupAttempt& attempt, const Repository& repository,
                              const WrittenBackup& written, std::vector<std::string>& warnings) {
   const BackupRecord& record = attempt.claimed;
   const auto pruned =
-      backup_repository::prune_backups(repository, attempt.settings.keep, ownership_of(record), written.name);
+      backup_repository::prune_backups(repository, attempt.settings.keep, ownership_of(record), written.name,
+                                       choose_protection(attempt, /*is_backup_disk_full=*/false));
   if (!pruned) {
     warnings.push_back("old backups could not be deleted: " + pruned.error().message);
     return 0;
@@ -130,23 +148,16 @@ std::string reclaim_space(const BackupAttempt& attempt, const Repository& reposi
 // Frees space if that could help the next attempt, and returns the error message for the operator.
 std::string handle_failure(const BackupAttempt& attempt, const Repository& repository,
                            const WriteFailure& failure) {
-  using enum WriteFailure::Cause;
-  if (failure.cause == backup_disk_full) {
-    return failure.message + reclaim_space(attempt, repository, PredecessorProtection::newest_backup);
-  }
-  if (failure.cause != data_disk_full ||
-      backup_repository::is_s3_location(attempt.settings.repository.location)) {
+  const bool is_backup_disk_full = failure.cause == WriteFailure::Cause::backup_disk_full;
+  // A backup folder may be on the data disk, so pruning it may also help when the data disk is full.
+  const bool may_share_the_full_disk =
+      failure.cause == WriteFailure::Cause::data_disk_full &&
+      !backup_repository::is_s3_location(attempt.settings.repository.location);
+  if (!is_backup_disk_full && !may_share_the_full_disk) {
     return failure.message;
   }
-  // The backup folder may be on the data disk, so pruning it may help. But it may also be on another disk, so
-  // a full data disk does not justify deleting a predecessor's backups early. The pruner measures the 30 days
-  // of protection by the date of the newest backup, which does not advance while every attempt fails. So once
-  // the clock shows that they are over, protect only each predecessor's newest backup.
-  const bool is_period_over =
-      attempt.now_unix_s() > attempt.claimed.since_unix_s + backup_repository::kPredecessorProtection_s;
-  const auto protection =
-      is_period_over ? PredecessorProtection::newest_backup : PredecessorProtection::all_backups;
-  return failure.message + reclaim_space(attempt, repository, protection);
+  return failure.message +
+         reclaim_space(attempt, repository, choose_protection(attempt, is_backup_disk_full));
 }
 
 }  // namespace
