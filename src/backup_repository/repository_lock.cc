@@ -62,7 +62,12 @@ Result<std::unique_ptr<RepositoryLock>> RepositoryLock::acquire(const Repository
   return fail("cannot delete the abandoned locks in " + repository.store().location() + "/locks");
 }
 
-RepositoryLock::~RepositoryLock() { repository_.clean_up(name_); }
+RepositoryLock::~RepositoryLock() {
+  repository_.clean_up(name_);
+  for (const std::string& old_name : old_names_) {
+    repository_.clean_up(old_name);
+  }
+}
 
 Result<void> RepositoryLock::confirm() const { return confirm_exists(name_); }
 
@@ -72,10 +77,14 @@ Result<void> RepositoryLock::keep_alive() {
   }
   // Renew the lock by writing a new object, and then checking that the old one still exists. Overwriting the
   // old object would hide that another process had deleted it as abandoned.
-  const std::string old_name = name_;
+  const std::string& old_name = old_names_.emplace_back(name_);
   auto done = write_lock_object();
   done = done ? confirm_exists(old_name) : done;
-  return done ? repository_.store().remove(old_name, repository_.stop()) : done;
+  done = done ? repository_.store().remove(old_name, repository_.stop()) : done;
+  if (done) {
+    old_names_.pop_back();
+  }
+  return done;
 }
 
 Result<void> RepositoryLock::write_lock_object() {

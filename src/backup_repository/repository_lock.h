@@ -15,6 +15,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "backup_repository/repository.h"
 #include "base/ids.h"
@@ -47,7 +48,7 @@ class RepositoryLock {
   // repository.
   [[nodiscard]] Result<void> confirm() const;
   // Renews the lock if a renewal is due, and otherwise returns at once. Call this regularly, so that other
-  // clusters do not treat the lock as abandoned.
+  // clusters do not treat the lock as abandoned. After a failure, the caller must stop relying on the lock.
   [[nodiscard]] Result<void> keep_alive();
   // True if acquire() deleted an abandoned lock, whose owner may have left unused objects behind.
   [[nodiscard]] bool has_found_abandoned_lock() const { return has_found_abandoned_lock_; }
@@ -64,6 +65,8 @@ class RepositoryLock {
   const LockKind kind_;
   const LockOwner owner_;
   std::string name_;
+  // The earlier lock objects that failed renewals did not delete. The destructor deletes them.
+  std::vector<std::string> old_names_;
   std::int64_t written_unix_s_ = 0;
   bool has_found_abandoned_lock_ = false;
 };

@@ -580,5 +580,23 @@ TEST_F(RepositoryTest, LockThatIsKeptAliveDoesNotExpire) {
   EXPECT_THAT(outcome_of((*lock)->keep_alive()), HasSubstr("lost its lock"));
 }
 
+// A lock that stayed behind would block the garbage collection of other clusters for 30 minutes.
+TEST_F(RepositoryTest, FailedRenewalLeavesNoLockBehind) {
+  const Repository repository = open();
+  for (const std::string failing_method : {"PUT", "GET", "DELETE"}) {
+    SCOPED_TRACE(failing_method);
+    auto lock = RepositoryLock::acquire(repository, LockKind::write, owner(kOtherCluster)).value();
+    now_unix_s += 10 * 60;
+    s3.intercept = [&](const outbound::Request& request) {
+      return request.method == failing_method ? std::optional<outbound::Result>(FakeS3::error(403, "Denied"))
+                                              : std::nullopt;
+    };
+    EXPECT_FALSE(lock->keep_alive());
+    s3.intercept = nullptr;
+    lock.reset();
+    EXPECT_EQ(count_objects("locks/"), 0U);
+  }
+}
+
 }  // namespace
 }  // namespace parley::backup_repository
