@@ -191,6 +191,29 @@ TEST(CliOutcome, J22_EveryWriteAcceptsRequestIdOption) {
   }
 }
 
+// Exit code 3 tells a script that the command had no effect. The script could then send the message under a
+// new request id, although the first attempt may have posted it.
+TEST(CliOutcome, RetryThatCannotLookUpTheRoomLeavesTheOutcomeUnknown) {
+  const std::string id = "01890a5d-ac96-774c-bcce-b302099a8057";
+  LoggedInUser ann({});
+  ann.cli().set_servers(to_string(dead_address()));
+  const std::vector<std::string> send = {"send", "#general", "once", "--timeout", "0.5"};
+  EXPECT_EQ(ann.run(send).exit_code, 3);
+
+  std::vector<std::string> retry = send;
+  retry.insert(retry.end(), {"--request-id", id});
+  const auto as_text = ann.run(retry);
+  EXPECT_EQ(as_text.exit_code, 4) << as_text.err;
+  EXPECT_THAT(as_text.err, HasSubstr("run the same command with --request-id " + id));
+
+  retry.emplace_back("--json");
+  const auto as_json = ann.run(retry);
+  EXPECT_EQ(as_json.exit_code, 4) << as_json.err;
+  ASSERT_THAT(lines_of(as_json.err), Not(IsEmpty()));
+  EXPECT_THAT(lines_of(as_json.err).back(),
+              AllOf(HasSubstr("OUTCOME_UNKNOWN"), HasSubstr(R"("requestId":")" + id)));
+}
+
 TEST(CliOutcome, J22_RetryNoticeAndOutcomeAreJsonObjects) {
   LostReply done(FinalOutcome::done);
   const Write send{{"send", "bob", "once"}, ""};

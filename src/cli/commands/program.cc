@@ -133,6 +133,22 @@ void default_to_installed_node(const args::ParsedCommandLine& parsed, const Sett
   }
 }
 
+// Exit code 3 means that the command had no effect. That may be false for a retry with --request-id that
+// failed before its write, for example while looking up a room, because the earlier attempt may have taken
+// effect. This function reports such a retry as an unknown outcome. It returns `code` unchanged for any other
+// command, and for a retry that a signal interrupted.
+ExitCode report_unfinished_retry(const CliContext& context, const args::ParsedCommandLine& parsed,
+                                 ExitCode code) {
+  const auto request_id = parsed.option_values.find("--request-id");
+  if (code != ExitCode::unavailable || request_id == parsed.option_values.end() ||
+      context.interrupt_signal() != 0) {
+    return code;
+  }
+  return context.report_unknown_outcome(
+      {base::outcome_unknown(base::Code::unavailable, "RETRY_UNFINISHED", "the retry did not finish"),
+       request_id->second});
+}
+
 // Determines how the process exits after the command has returned `code`. If a signal interrupted the command
 // and `code` is ExitCode::unavailable, the process terminates by that signal, so that a surrounding shell
 // loop stops too. A failure to write standard output turns success into a usage error. The exception is a
@@ -243,7 +259,8 @@ ExitCode run(int argc, char** argv) {
     return exit_code_of(context.error());
   }
   default_to_installed_node(parsed, settings, context->profile());
-  return final_exit_code(*context, handler_of(*parsed.path.back())(*context));
+  const ExitCode code = handler_of(*parsed.path.back())(*context);
+  return final_exit_code(*context, report_unfinished_retry(*context, parsed, code));
 }
 
 }  // namespace parley::cli
