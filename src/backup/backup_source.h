@@ -33,6 +33,12 @@ class Source {
                                                                           const std::stop_token& stop) = 0;
 };
 
-using SourceResult = std::expected<std::unique_ptr<Source>, std::string>;
+// Says why a Source could not be opened.
+struct SourceError {
+  std::string message;
+  bool is_disk_full = false;  // The node's data disk has too little free space for a copy of the state.
+};
+
+using SourceResult = std::expected<std::unique_ptr<Source>, SourceError>;
 
 }  // namespace parley::backup

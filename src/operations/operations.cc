@@ -221,8 +221,9 @@ class Operations::Parts final : public service::OperationsApi {
  private:
   backup::SourceResult open_backup_source(node::Replica& replica, const std::stop_token& stop) {
     if (const auto prepared = integrations_.keys().prepare_for_backup(); !prepared) {
-      return std::unexpected("cannot prepare the keys for push, webhooks and logins for the backup: " +
-                             prepared.error().message);
+      return std::unexpected(
+          backup::SourceError{"cannot prepare the keys for push, webhooks and logins for the backup: " +
+                              prepared.error().message});
     }
     return replica.open_backup_source(stop);
   }

@@ -12,7 +12,10 @@ namespace parley::operations {
 namespace {
 
 constexpr std::int64_t kStartTime_s = 1'800'000'000;
-constexpr const char* kNoSpaceForTheCopy = "not enough disk space: 900 MiB are free, 2000 MiB are needed";
+
+backup::SourceError no_space_for_the_copy() {
+  return {.message = "the data disk is full", .is_disk_full = true};
+}
 
 class BackupAttemptTest : public ::testing::Test {
  public:
@@ -26,8 +29,8 @@ class BackupAttemptTest : public ::testing::Test {
     ++attempts;
     chat = {"state " + std::to_string(attempts), backup_repository::numbered_blobs(attempts * 100, blobs)};
     const BackupSourceFactory open_source = [&](const std::stop_token&) -> backup::SourceResult {
-      if (!source_error.empty()) {
-        return std::unexpected(source_error);
+      if (source_error) {
+        return std::unexpected(*source_error);
       }
       elapsed_s += copy_duration_s;
       return std::make_unique<backup_repository::FakeSource>(chat, record.cluster_id, attempts);
@@ -78,7 +81,7 @@ class BackupAttemptTest : public ::testing::Test {
       folder.path(), [this](const std::filesystem::path&) { return measure(); })};
   backup_repository::FakeChat chat;
   std::stop_source stop;
-  std::string source_error;
+  std::optional<backup::SourceError> source_error;
   int attempts = 0;
   int copy_duration_s = 0;  // How far the clock advances while the state is copied.
   int elapsed_s = 0;
@@ -121,11 +124,11 @@ TEST_F(BackupAttemptTest, LoweringBackupKeepAlsoFreesSpaceForTheCopyOfTheState) 
   ASSERT_EQ(back_up(1), "success");
   ASSERT_EQ(back_up(1), "success");
   settings.keep.recent = 1;
-  source_error = "this node cannot apply committed entries";
-  EXPECT_EQ(back_up(1), source_error);
+  source_error = backup::SourceError{"this node cannot apply committed entries"};
+  EXPECT_EQ(back_up(1), source_error->message);
   EXPECT_EQ(count_objects("data/"), 6);
-  source_error = kNoSpaceForTheCopy;
-  EXPECT_THAT(back_up(1), ::testing::HasSubstr(source_error));
+  source_error = no_space_for_the_copy();
+  EXPECT_THAT(back_up(1), ::testing::HasSubstr(source_error->message));
   EXPECT_EQ(count_objects("data/"), 3);
 }
 
@@ -134,8 +137,8 @@ TEST_F(BackupAttemptTest, FullDataDiskDoesNotPruneABucket) {
   ASSERT_EQ(back_up(1), "success");
   settings.repository.location = "s3://bucket";
   settings.keep.recent = 1;
-  source_error = kNoSpaceForTheCopy;
-  EXPECT_EQ(back_up(1), source_error);
+  source_error = no_space_for_the_copy();
+  EXPECT_EQ(back_up(1), source_error->message);
   EXPECT_EQ(count_objects("backups/"), 2);
 }
 
@@ -153,9 +156,9 @@ TEST_F(BackupAttemptTest, PredecessorsBackupsOutlastAStricterPolicyForThirtyDays
 TEST_F(BackupAttemptTest, FullDataDiskSparesAPredecessorsBackupsForThirtyDays) {
   restore_after_three_backups();
   ASSERT_EQ(back_up(1), "success");
-  source_error = kNoSpaceForTheCopy;
+  source_error = no_space_for_the_copy();
   elapsed_s += 29 * 86'400;
-  EXPECT_EQ(back_up(1), source_error);
+  EXPECT_EQ(back_up(1), source_error->message);
   EXPECT_EQ(count_objects("backups/"), 4);
 
   elapsed_s += 2 * 86'400;
@@ -174,8 +177,8 @@ TEST_F(BackupAttemptTest, InterruptedBackupKeepsItsObjectsForTheNextAttempt) {
   stop_at_objects = 5;
   EXPECT_THAT(back_up(20), ::testing::HasSubstr("interrupted"));
   stop = {};
-  source_error = "this node cannot apply committed entries";
-  EXPECT_EQ(back_up(20), source_error);
+  source_error = backup::SourceError{"this node cannot apply committed entries"};
+  EXPECT_EQ(back_up(20), source_error->message);
   EXPECT_GE(count_objects("data/"), 5);
 }
 

@@ -30,7 +30,7 @@ class BackupCluster {
     const auto open_source = [this, id](const std::stop_token& stop) -> backup::SourceResult {
       attempts.emplace_back(id, cluster.now_unix_s() - FakeCluster::kStartTime_s);
       if (const std::string error = on_attempt ? on_attempt(id, stop) : ""; !error.empty()) {
-        return std::unexpected(error);
+        return std::unexpected(backup::SourceError{error});
       }
       return std::make_unique<backup_repository::FakeSource>(chat, cluster.node(id).status().cluster_id,
                                                              attempts.size());

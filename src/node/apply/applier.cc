@@ -7,7 +7,6 @@
 
 #include "base/ensure.h"
 #include "node/apply/apply_entry.h"
-#include "node/apply/copy_conflict.h"
 #include "node/requests/read_barrier.h"
 #include "node/requests/write_forwarding.h"
 #include "node/storage/foreign_state_check.h"
@@ -33,6 +32,10 @@ constexpr std::chrono::seconds kWalPurgeRetryDelay{1};
 // A probe is an answered read barrier without any reads, either because it never had any or because they have
 // expired. Its only use is to update the age that stale reads report.
 bool is_probe(const ReadyReads& group) { return group.reads.empty(); }
+
+CopyFailure copy_failure_of(const chat::StateError& error) {
+  return {error.is_disk_full ? CopyFailure::Cause::disk_full : CopyFailure::Cause::other, error.what};
+}
 
 }  // namespace
 
@@ -169,7 +172,7 @@ void Applier::fail_state(const chat::StateError& error, bool needs_snapshot) {
   transaction_started_at_.reset();
   reopen_at_ = now_ + reopen_delay_;
   reopen_delay_ = std::min(2 * reopen_delay_, kMaxReopenDelay);
-  fail_copy(error.what);
+  fail_copy(copy_failure_of(error));
   is_damaged_ = is_damaged_ || error.is_damaged;
   report_health({.reason = error.what,
                  .needs_snapshot = needs_snapshot || error.is_diverged,
@@ -451,7 +454,7 @@ bool Applier::replay_batch() {
 void Applier::switch_state(const StateSwitch& change, SteadyTime now) {
   now_ = now;
   flush_results();
-  fail_copy("the state is being replaced by a snapshot");
+  fail_copy({.message = "the state is being replaced by a snapshot"});
   state_.reset();
   progress_.synced.store(0, std::memory_order_release);
   is_replaying_ = false;
@@ -534,19 +537,20 @@ void Applier::discard_state(base::Position compared_at, SteadyTime now) {
 void Applier::copy_state(std::uint64_t id, const std::string& file, SteadyTime now) {
   now_ = now;
   if (copy_ && id == kBackupCopyId) {
-    ports_.on_state_copied(
-        {.id = id, .position = {}, .size_bytes = 0, .error = std::string(kCopyRejectedForSnapshot)});
+    const CopyFailure failure{CopyFailure::Cause::snapshot_in_progress,
+                              "the state is being copied for another node"};
+    ports_.on_state_copied({.id = id, .position = {}, .failure = failure});
     return;
   }
-  fail_copy(std::string(kCopyInterruptedBySnapshot));
+  fail_copy({CopyFailure::Cause::interrupted_by_snapshot, "another node needed a copy of the state first"});
   const std::uint64_t size_bytes = state_ ? state_->size_bytes() : 0;
   copy_ = CopyInProgress{.id = id, .path = file_.path_of(file), .pace = CopyPace(size_bytes, now)};
   if (!state_ || is_replaying_) {
-    fail_copy("this node cannot apply committed entries");
+    fail_copy({.message = "this node cannot apply committed entries"});
   } else if (auto space_error = ports_.check_free_space(size_bytes)) {
-    fail_copy(*std::move(space_error), size_bytes);
+    fail_copy({CopyFailure::Cause::disk_full, *std::move(space_error)}, size_bytes);
   } else if (const auto begun = state_->begin_copy(copy_->path); !begun) {
-    fail_copy(begun.error().what);
+    fail_copy(copy_failure_of(begun.error()));
   }
 }
 
@@ -562,9 +566,9 @@ void Applier::continue_copy() {
   }
   const int pages = copy_->pace.begin_step(write_activity_.is_busy(now_), state_->size_bytes(), now_);
   if (auto space_error = ports_.check_free_space(0)) {
-    fail_copy(*std::move(space_error), state_->size_bytes());
+    fail_copy({CopyFailure::Cause::disk_full, *std::move(space_error)}, state_->size_bytes());
   } else if (const auto copied = state_->copy_some(pages); !copied) {
-    fail_copy(copied.error().what);
+    fail_copy(copy_failure_of(copied.error()));
   } else if (*copied) {
     finish_copy(**copied);
   }
@@ -572,11 +576,10 @@ void Applier::continue_copy() {
 
 void Applier::finish_copy(base::Position position) {
   const CopyInProgress done = *std::exchange(copy_, std::nullopt);
-  ports_.on_state_copied(
-      {.id = done.id, .position = position, .size_bytes = state_->size_bytes(), .error = {}});
+  ports_.on_state_copied({.id = done.id, .position = position, .size_bytes = state_->size_bytes()});
 }
 
-void Applier::fail_copy(std::string reason, std::uint64_t needed_bytes) {
+void Applier::fail_copy(CopyFailure failure, std::uint64_t needed_bytes) {
   if (!copy_) {
     return;
   }
@@ -585,7 +588,7 @@ void Applier::fail_copy(std::string reason, std::uint64_t needed_bytes) {
     state_->cancel_copy();
   }
   ports_.on_state_copied(
-      {.id = failed.id, .position = {}, .size_bytes = needed_bytes, .error = std::move(reason)});
+      {.id = failed.id, .position = {}, .size_bytes = needed_bytes, .failure = std::move(failure)});
 }
 
 void Applier::publish_progress() {

@@ -204,8 +204,8 @@ class Applier {
   void continue_purge();
   void continue_copy();
   void finish_copy(base::Position position);
-  // If the copy failed for lack of free space, `needed_bytes` is the size of the whole copy.
-  void fail_copy(std::string reason, std::uint64_t needed_bytes = 0);
+  // If a check of the free space stopped the copy, `needed_bytes` is the size of the whole copy.
+  void fail_copy(CopyFailure failure, std::uint64_t needed_bytes = 0);
 
   LiveStateFile& file_;
   const ApplyLimits limits_;

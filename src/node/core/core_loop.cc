@@ -332,8 +332,9 @@ void CoreLoop::handle(PendingAdminOperation& pending) {
 }
 
 void CoreLoop::handle(StateCopied& copied) {
-  if (!copied.error.empty()) {
-    spdlog::warn("node {}: could not copy the state for a snapshot: {}", self_.id.value(), copied.error);
+  if (copied.failure) {
+    spdlog::warn("node {}: could not copy the state for a snapshot: {}", self_.id.value(),
+                 copied.failure->message);
   }
   if (bootstrap_.record()) {
     snapshot_manager_.on_copied(copied, *bootstrap_.record(), now_);

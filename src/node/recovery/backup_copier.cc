@@ -2,39 +2,32 @@
 
 #include <spdlog/spdlog.h>
 
-#include <string_view>
-
-#include "node/apply/copy_conflict.h"
-
 namespace parley::node {
-namespace {
 
-constexpr std::string_view kOverloadedReason = "the node is overloaded";
-
-}  // namespace
-
-std::expected<std::uint64_t, std::string> BackupCopier::copy(const std::string& file,
+std::expected<std::uint64_t, CopyFailure> BackupCopier::copy(const std::string& file,
                                                              const std::stop_token& stop,
                                                              const IsCancelled& is_cancelled) {
+  using enum CopyFailure::Cause;
   const auto deadline = std::chrono::steady_clock::now() + limits_.max_wait;
   int interruptions = 0;
   bool has_waited = false;
   while (const auto copied = try_copy(file, stop, is_cancelled)) {
-    if (copied->error.empty()) {
+    if (!copied->failure) {
       return copied->size_bytes;
     }
-    const bool was_interrupted = copied->error == kCopyInterruptedBySnapshot;
+    const CopyFailure::Cause cause = copied->failure->cause;
+    const bool was_interrupted = cause == interrupted_by_snapshot;
     // A long wait makes many attempts, so it must not fail because one of them finds the apply queue full.
-    const bool may_retry = was_interrupted || copied->error == kCopyRejectedForSnapshot ||
-                           (has_waited && copied->error == kOverloadedReason);
+    const bool may_retry =
+        was_interrupted || cause == snapshot_in_progress || (has_waited && cause == apply_queue_full);
     if (!may_retry) {
-      return std::unexpected(copied->error);
+      return std::unexpected(*copied->failure);
     }
     interruptions += was_interrupted ? 1 : 0;
     if (interruptions >= limits_.max_interruptions || std::chrono::steady_clock::now() >= deadline) {
-      return std::unexpected(
-          "this node keeps copying its state for other nodes that are catching up; try again later, or use "
-          "another node");
+      return std::unexpected(CopyFailure{cause,
+                                         "this node keeps copying its state for other nodes that are "
+                                         "catching up; try again later, or use another node"});
     }
     if (!std::exchange(has_waited, true) || was_interrupted) {
       spdlog::info("the backup is waiting until the state has been copied for another node");
@@ -43,7 +36,8 @@ std::expected<std::uint64_t, std::string> BackupCopier::copy(const std::string& 
       break;
     }
   }
-  return std::unexpected(stop.stop_requested() ? "the node is stopping" : "it was cancelled");
+  return std::unexpected(
+      CopyFailure{.message = stop.stop_requested() ? "the node is stopping" : "it was cancelled"});
 }
 
 void BackupCopier::on_copied(const StateCopied& copied) {
@@ -68,7 +62,10 @@ std::optional<StateCopied> BackupCopier::try_copy(const std::string& file, const
   const bool has_started = start_copy_(file);
   lock.lock();
   if (!has_started) {
-    copied_ = StateCopied{.id = kBackupCopyId, .position = {}, .error = std::string(kOverloadedReason)};
+    copied_ =
+        StateCopied{.id = kBackupCopyId,
+                    .position = {},
+                    .failure = CopyFailure{CopyFailure::Cause::apply_queue_full, "the node is overloaded"}};
   }
   if (!wait_until(lock, stop, is_cancelled, [this] { return copied_.has_value(); })) {
     abandoned_file_ = file;

@@ -46,7 +46,7 @@ class BackupCopier {
 
   // Copies the state to `file`, and returns the size of the copy in bytes. If the backup is stopped or
   // cancelled during the copy, this returns early, and the file is removed once the copy has ended.
-  [[nodiscard]] std::expected<std::uint64_t, std::string> copy(const std::string& file,
+  [[nodiscard]] std::expected<std::uint64_t, CopyFailure> copy(const std::string& file,
                                                                const std::stop_token& stop,
                                                                const IsCancelled& is_cancelled);
   void on_copied(const StateCopied& copied);

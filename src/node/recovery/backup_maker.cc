@@ -97,7 +97,7 @@ void BackupMaker::start(std::shared_ptr<BackupSink> sink) {
 backup::SourceResult BackupMaker::open_source(const std::stop_token& stop) {
   const DeletionPause pause(*this);
   if (!pass_read_barrier(stop)) {
-    return std::unexpected("this node cannot confirm that it has the newest data");
+    return std::unexpected(backup::SourceError{"this node cannot confirm that it has the newest data"});
   }
   return open_copy(kScheduledCopyNumber, stop, [] { return false; });
 }
@@ -117,7 +117,7 @@ backup::Status BackupMaker::stream_backup(BackupSink& sink, const std::stop_toke
   const bool is_stale = !pass_read_barrier(stop);
   const auto source = open_copy(kStreamedCopyNumber, stop, [&] { return !sink.on_piece({}, {}, is_stale); });
   if (!source) {
-    return std::unexpected(source.error());
+    return std::unexpected(source.error().message);
   }
   const backup::Contents& contents = (*source)->contents();
   const auto emit = [&](std::string bytes) -> backup::Status {
@@ -158,11 +158,14 @@ backup::SourceResult BackupMaker::open_copy(std::uint64_t file_number, const std
         std::ignore = files_.remove(path);  // If this fails, the node's next start deletes the file.
       });
   const auto size_bytes = copier_.copy(file, stop, is_cancelled);
-  const auto opened = size_bytes ? source->open(files_, *size_bytes,
-                                                static_cast<std::uint64_t>(node_.server_time_unix_ms()), stop)
-                                 : std::unexpected(size_bytes.error());
-  if (!opened) {
-    return std::unexpected(opened.error());
+  if (!size_bytes) {
+    const CopyFailure& failure = size_bytes.error();
+    return std::unexpected(backup::SourceError{
+        .message = failure.message, .is_disk_full = failure.cause == CopyFailure::Cause::disk_full});
+  }
+  const auto now_unix_ms = static_cast<std::uint64_t>(node_.server_time_unix_ms());
+  if (const auto opened = source->open(files_, *size_bytes, now_unix_ms, stop); !opened) {
+    return std::unexpected(backup::SourceError{opened.error()});
   }
   return source;
 }

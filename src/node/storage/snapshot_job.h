@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -59,6 +60,18 @@ struct SnapshotReceiveFailed {
 // The copy id that marks a copy of the state as being for a backup. A copy for a snapshot takes precedence,
 // and cancels a copy for a backup.
 inline constexpr std::uint64_t kBackupCopyId = UINT64_MAX;
+// Says why the state was not copied.
+struct CopyFailure {
+  enum class Cause : std::uint8_t {
+    snapshot_in_progress,     // A copy for a backup was not started, because a snapshot was being created.
+    interrupted_by_snapshot,  // A running copy was discarded so that a snapshot could be created.
+    apply_queue_full,         // The request did not reach the apply thread.
+    disk_full,                // The data disk has too little free space.
+    other,
+  };
+  Cause cause = Cause::other;
+  std::string message;  // For the operator.
+};
 // The apply thread's response to a request to copy the state, for a snapshot or a backup.
 struct StateCopied {
   std::uint64_t id = 0;
@@ -66,7 +79,7 @@ struct StateCopied {
   // The copy's size. If a check of the free space stopped the copy, this is the size that it would have had.
   // After any other failure, it is zero.
   std::uint64_t size_bytes = 0;
-  std::string error;  // Why the copy failed. Empty on success.
+  std::optional<CopyFailure> failure{};  // Empty on success.
 };
 
 }  // namespace parley::node

@@ -34,10 +34,8 @@ std::expected<WrittenBackup, WriteFailure> copy_and_write(const BackupAttempt& a
   const std::int64_t started_unix_s = attempt.now_unix_s();
   const auto source = attempt.open_source(repository.stop());
   if (!source) {
-    // open_source() returns its errors only as text, so match the message of
-    // node::FreeSpaceMonitor::check_free_space().
-    const bool lacks_space = source.error().contains("not enough disk space");
-    return std::unexpected(WriteFailure{lacks_space ? data_disk_full : other, source.error()});
+    const backup::SourceError& error = source.error();
+    return std::unexpected(WriteFailure{error.is_disk_full ? data_disk_full : other, error.message});
   }
   auto written = backup_repository::write_backup(repository, **source,
                                                  {.origin = attempt.claimed.origin,
@@ -77,8 +75,7 @@ backup_repository::Ownership ownership_of(const BackupRecord& record) {
 // A restored cluster protects the backups of its predecessors, the clusters that it was restored from, for 30
 // days after its first backup attempt. There are two reasons:
 // - After a restore of an older backup, a predecessor's newest backup is the only copy of the writes that
-// were
-//   rolled back. An operator who chose the wrong backup needs it to go back.
+//   were rolled back. An operator who chose the wrong backup needs it to go back.
 // - A backup does not contain the retention policy, so a rebuilt machine starts with the default policy. The
 //   operator needs time to set the old policy again.
 // If the backup disk is full, only the newest backup of each predecessor is protected, so that new backups

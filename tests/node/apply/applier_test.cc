@@ -83,11 +83,15 @@ class FakeApplierPorts final : public ApplierPorts {
     return std::vector<raft::Entry>(begin, begin + count);
   }
   [[nodiscard]] base::ClusterId cluster_id() const override { return cluster; }
+  [[nodiscard]] std::optional<std::string> check_free_space(std::uint64_t) const override {
+    return space_error;
+  }
 
   const ApplyProgress& progress;
   std::optional<StateCopied> copied;  // The last copy for a snapshot.
   BackupCopier* backup_copier = nullptr;
   base::ClusterId cluster;
+  std::optional<std::string> space_error;  // What each check of the free space returns.
   std::vector<raft::Entry> log;
   std::ptrdiff_t entries_per_read = 1'000;  // The most entries that one read_log() call returns.
   std::uint64_t log_fails_after = UINT64_MAX;
@@ -542,7 +546,7 @@ class BackupCopyTest : public ApplierTest {
     apply(1, 100);
   }
 
-  [[nodiscard]] std::expected<std::uint64_t, std::string> back_up() {
+  [[nodiscard]] std::expected<std::uint64_t, CopyFailure> back_up() {
     const auto start_copy = [this](const std::string& file) {
       if (++copy_requests_ == queue_is_full_at_) {
         return false;
@@ -560,18 +564,18 @@ class BackupCopyTest : public ApplierTest {
   // Makes a copy for a backup, and returns its error, or "" on success.
   [[nodiscard]] std::string backup_error() {
     const auto size_bytes = back_up();
-    return size_bytes ? "" : size_bytes.error();
+    return size_bytes ? "" : size_bytes.error().message;
   }
   void begin_snapshot() {
     ++snapshots_;
     applier_->copy_state(snapshots_, "copy-" + std::to_string(snapshots_) + ".db", now_);
   }
   void finish_running_copy() { applier_->run_pending_work(now_ += 10s); }
-  [[nodiscard]] bool has_snapshot() const { return ports_.copied && ports_.copied->error.empty(); }
+  [[nodiscard]] bool has_snapshot() const { return ports_.copied && !ports_.copied->failure; }
   [[nodiscard]] bool has_backup_file() const { return fs::exists(folder_.path() + "/backup.db"); }
   void expect_backup_succeeds() {
     const auto size_bytes = back_up();
-    ASSERT_TRUE(size_bytes) << size_bytes.error();
+    ASSERT_TRUE(size_bytes) << size_bytes.error().message;
     const auto copy = chat::StateMachine::open({.path = folder_.path() + "/backup.db"});
     ASSERT_TRUE(copy) << copy.error().what;
     EXPECT_EQ((*copy)->applied(), base::Position(100));
@@ -649,6 +653,24 @@ TEST_F(BackupCopyTest, CancelledCopyIsRemovedAndOtherErrorsAreNotRetried) {
   EXPECT_EQ(copy_requests_, 2);
   disk_.set_full(false);
   expect_backup_succeeds();
+}
+
+// A scheduled backup reacts to a full disk by deleting expired backups, so it must be able to recognize one.
+TEST_F(BackupCopyTest, ReportsAFullDiskWhetherACheckOrAFailedWriteFindsIt) {
+  after_request_ = [this] { finish_running_copy(); };
+  ports_.space_error = "not enough disk space";
+  const auto failed_check = back_up();
+  ASSERT_FALSE(failed_check);
+  EXPECT_EQ(failed_check.error().cause, CopyFailure::Cause::disk_full);
+
+  ports_.space_error.reset();
+  expect_backup_succeeds();
+  fs::remove(folder_.path() + "/backup.db");
+
+  disk_.set_full(true);
+  const auto failed_write = back_up();
+  ASSERT_FALSE(failed_write);
+  EXPECT_EQ(failed_write.error().cause, CopyFailure::Cause::disk_full) << failed_write.error().message;
 }
 
 TEST(CopyPaceTest, BusyNodeCopiesAtAFixedRatePlusTheGrowthOfTheState) {

@@ -29,9 +29,8 @@ class SnapshotSenderTest : public ::testing::Test {
   // longer has the copy's position.
   void create_snapshot(std::uint64_t size_bytes, std::optional<raft::CompactionPoint> point) {
     send_request({});
-    sender_.on_copied(
-        {.id = ports_.copy_id, .position = base::Position(7), .size_bytes = size_bytes, .error = {}},
-        std::move(point), now_);
+    sender_.on_copied({.id = ports_.copy_id, .position = base::Position(7), .size_bytes = size_bytes},
+                      std::move(point), now_);
   }
   [[nodiscard]] static raft::CompactionPoint point() {
     return {.index = raft::Index(7), .term = raft::Term(1)};
@@ -144,7 +143,10 @@ TEST_F(SnapshotSenderTest, DeletesSnapshotWhosePositionIsNoLongerInLog) {
 TEST_F(SnapshotSenderTest, RetriesSnapshotOnlyOnceThereIsEnoughSpace) {
   ports_.free_bytes = kGigabyte / 2;
   send_request({});
-  sender_.on_copied({.id = 17, .position = {}, .size_bytes = kGigabyte, .error = "there is no free space"},
+  sender_.on_copied({.id = 17,
+                     .position = {},
+                     .size_bytes = kGigabyte,
+                     .failure = CopyFailure{CopyFailure::Cause::disk_full, "there is no free space"}},
                     {}, now_);
   EXPECT_TRUE(ports_.has_deleted("copy-17.db"));
   now_ += seconds(600);
