@@ -80,7 +80,7 @@ class StateMachine {
   [[nodiscard]] std::uint64_t uncommitted_entries() const;
   // Starts or continues a checkpoint if SQLite's WAL has outgrown StateOptions::checkpoint_wal_size_bytes.
   // Returns whether this call completed a checkpoint of the whole WAL. Call it right after commit(), when a
-  // pause of a few milliseconds matters least.
+  // pause matters least. The pause is usually short, but can exceed a second if the WAL is very large.
   [[nodiscard]] StateResult<bool> checkpoint_if_due();
   // Whether a background checkpoint has finished. The caller should then promptly call commit() and
   // checkpoint_if_due(), while little is left to checkpoint, so that SQLite's WAL can restart.

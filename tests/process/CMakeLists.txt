@@ -65,8 +65,9 @@ if(PARLEY_SANITIZER STREQUAL "")
   add_dependencies(cost_suite parley_count_preload)
 endif()
 target_link_libraries(safety_suite PRIVATE SQLiteCpp)
-# safety_suite needs slow hashing to make logins overlap with password changes. secrets_suite searches the files that
-# a node in production would write.
+# These suites hash passwords at the production cost. safety_suite needs slow hashing to make logins overlap with
+# password changes. secrets_suite searches the nodes' files for passwords and tokens, so its nodes must run as they do
+# in production.
 parley_use_real_password_cost(safety_suite secrets_suite)
 
 # Tests the suites' own checks against fake servers with planted bugs.
