@@ -22,6 +22,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
+// Returns true for the files and folders that mark a removed node, a wipe or a restore.
+bool is_marker(const std::string& name) {
+  return name == node::kRemovedMarkerFile || name == node::kWipeMarkerFile || name == node::kJoinMarkerFile ||
+         name == node::kRestoringFolder;
+}
+
 // Returns true if a node creates entries of this name in its data folder. That includes SQLite's companion
 // files, such as "state.db-wal", and states that were moved aside, such as "state-2.db.of-lost-log-0".
 bool is_node_entry(const std::string& name) {
@@ -29,9 +35,7 @@ bool is_node_entry(const std::string& name) {
   const std::size_t end = name.find(kExtension);
   const std::string file = end == std::string::npos ? name : name.substr(0, end + kExtension.size());
   return name == "log" || name == blobs::kFolder || file == node::kSearchFile || node::is_state_file(file) ||
-         node::is_leftover_file(file, "") || name == node::kRemovedMarkerFile ||
-         name == node::kWipeMarkerFile || name == node::kJoinMarkerFile || name == node::kRestoringFolder ||
-         name == base::kAdminSocketName;
+         node::is_leftover_file(file, "") || is_marker(name) || name == base::kAdminSocketName;
 }
 bool is_log_segment(const std::string& name) { return wal::parse_segment_file_name(name).has_value(); }
 
@@ -177,10 +181,12 @@ std::expected<std::string, std::string> set_data_folder_aside(wal::FileSystem& f
   return aside->string();
 }
 
-bool is_unused_data_folder(const std::string& path) {
-  std::error_code ignored;
-  return !fs::exists(fs::path(path) / "log", ignored) &&
-         !fs::exists(fs::path(path) / node::kJoinMarkerFile, ignored);
+MissingData find_missing_data(wal::FileSystem& files, const std::string& path) {
+  const auto names = files.list(path);
+  if (!names || std::ranges::any_of(*names, is_marker) || !node::is_log_missing(files, path)) {
+    return MissingData::none;
+  }
+  return std::ranges::any_of(*names, node::is_state_file) ? MissingData::log : MissingData::log_and_state;
 }
 
 std::uint64_t file_system_type(const std::string& path) {

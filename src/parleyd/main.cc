@@ -268,6 +268,27 @@ bool serve(const Options& options, const Network& network, node::Replica& replic
   return must_restart;
 }
 
+// Keeps a single server that has lost data from replacing its chat with an empty one. Call this before the
+// data folder is opened. Opening the folder creates a log, which hides the loss from the next start and makes
+// --restore refuse the folder.
+std::expected<void, std::string> check_for_missing_data(wal::FileSystem& files, const Options& options,
+                                                        const node::BootstrapGuard& guard) {
+  const MissingData missing = find_missing_data(files, options.data_folder);
+  const bool is_single_server = !options.has_cluster_list && options.join.empty() && guard.rejoin.empty();
+  if (missing == MissingData::log && is_single_server && !options.bootstrap) {
+    return std::unexpected(fmt::format(
+        "{0} contains the state of a chat, but its log is missing. If {0}/log is on another disk, check that "
+        "the disk is mounted. If this node belongs to a cluster, start it with --join. Otherwise stop the "
+        "service, run parleyd with --set-aside, and restore a backup with --restore. To start a new, empty "
+        "chat here instead, run parleyd once with --bootstrap",
+        options.data_folder));
+  }
+  if (missing != MissingData::none && !guard.refusal.empty()) {
+    return std::unexpected(guard.refusal);
+  }
+  return {};
+}
+
 // Runs the node until it stops. Returns the exit code, or nullopt if the process must restart itself.
 std::optional<int> run(const Options& options) {
   for (const std::string& warning : collect_warnings(options)) {
@@ -312,11 +333,8 @@ std::optional<int> run(const Options& options) {
     }
   }
   MembershipRecorder recorder(options);
-  // If the membership record forbids this node to start without data, fail before the data folder is opened.
-  // Opening it would create a log. The operator could then no longer use --restore, which refuses a folder
-  // that has a log.
-  if (!recorder.guard().refusal.empty() && is_unused_data_folder(options.data_folder)) {
-    return fail_startup(recorder.guard().refusal);
+  if (const auto allowed = check_for_missing_data(*files, options, recorder.guard()); !allowed) {
+    return fail_startup(allowed.error());
   }
   auto replica = node::Replica::open(replica_options(options, recorder, loop), *files, **transport);
   if (!replica) {

@@ -148,6 +148,58 @@ class Membership(ProgramTest):
             seen.add(self.status(machines, 1)["clusterId"])
         self.assertEqual(len(seen), 3)
 
+    def assert_refuses_to_start(self, machines: Machines, message: str, *flags: str) -> None:
+        """Checks that node 1 prints `message`, exits with code 1, and creates or renames nothing in its data folder."""
+        files_before = sorted(machines.data_folder(1).rglob("*"))
+        machines.launch(1, *flags)
+        machines.wait_for_log(1, message)
+        self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 1)
+        self.assertEqual(sorted(machines.data_folder(1).rglob("*")), files_before)
+
+    def test_single_server_is_restored_after_its_log_disk_was_replaced(self) -> None:
+        machines = self.machines(1, "config")
+        data, backup = machines.data_folder(1), str(machines.folder / "chat.backup")
+        self.parley("cluster", "backup", backup, "--data", data)
+        machines.stop()
+        shutil.rmtree(data / "log")
+        (data / "log/lost+found").mkdir(parents=True)  # As on a mount point, --set-aside cannot remove this folder.
+
+        machines.launch(1, "--set-aside")
+        self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 0)
+        self.assert_refuses_to_start(machines, "has run a chat before")
+        self.assert_refuses_to_start(machines, "a restore must create that folder itself", "--restore", backup)
+
+        shutil.rmtree(data / "log")
+        machines.launch(1, "--restore", backup)
+        self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 0)
+        machines.launch(1)
+        machines.wait_until_ready(1)
+
+    def test_single_server_that_lost_only_its_log_starts_over_only_with_a_flag(self) -> None:
+        # With flags alone, the server has no membership record, so only the remaining state shows the loss.
+        machines = self.machines(1, "flags")
+        old_id = self.status(machines, 1)["clusterId"]
+        machines.stop()
+        data = machines.data_folder(1)
+        (data / "log").rename(machines.folder / "unmounted")
+
+        self.assert_refuses_to_start(machines, "but its log is missing")
+        (data / "log").mkdir()  # An unmounted disk leaves its empty mount point.
+        self.assert_refuses_to_start(machines, "but its log is missing")
+        self.assert_refuses_to_start(machines, "or its log is missing", "--recover-alone")
+
+        (machines.folder / "unmounted").rename(data / "log")
+        machines.launch(1)
+        machines.wait_until_ready(1)
+        self.assertEqual(self.status(machines, 1)["clusterId"], old_id)
+
+        machines.stop()
+        shutil.rmtree(data / "log")
+        machines.launch(1, "--bootstrap")
+        machines.wait_until_ready(1)
+        self.assertNotEqual(self.status(machines, 1)["clusterId"], old_id)
+        self.assertTrue((data / "state.db.of-lost-log-0").exists())
+
     def test_reset_starts_a_new_cluster_only_once_every_member_is_empty(self) -> None:
         machines = self.machines(2, "config")
         self.add_others(machines)

@@ -209,6 +209,12 @@ class Setup(ProgramTest):
         host.config.write_text("data = \n")
         self.assertIn("line 1", self.refused(host, *host.domain))
 
+    def test_chat_that_has_lost_its_log_is_not_replaced_by_an_empty_one(self):
+        host = self.first
+        host.data.mkdir()
+        (host.data / "state.db").touch()
+        self.assertIn("but its log is missing", self.refused(host, *host.domain))
+
     def test_a_failure_names_the_changes_that_remain(self):
         host = self.first
         with subprocess.Popen([BUILD / "parleyd", "--data", host.data, "--bootstrap", "--client", f"127.0.0.1:{host.client}",

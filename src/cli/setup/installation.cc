@@ -456,11 +456,14 @@ class Installation {
       return base::to_string({"127.0.0.1", ports[index]});
     };
     const std::string log = folder->path() + "/log";
-    auto child =
-        launcher::ChildProcess::start({paths_.parleyd, "--data", paths_.data, "--bootstrap", "--id",
-                                       plan_.settings.contains("id") ? plan_.settings.at("id") : "1",
-                                       "--client", loopback(0), "--peer", loopback(1), "--http", loopback(2)},
-                                      log, launcher::ProcessGroup::separate);
+    const std::string id = plan_.settings.contains("id") ? plan_.settings.at("id") : "1";
+    std::vector<std::string> command = {paths_.parleyd, "--data", paths_.data, "--id", id};
+    command.insert(command.end(), {"--client", loopback(0), "--peer", loopback(1), "--http", loopback(2)});
+    // If an existing chat has lost its log, the node must fail instead of starting an empty chat.
+    if (plan_.data_step == DataStep::create) {
+      command.emplace_back("--bootstrap");
+    }
+    auto child = launcher::ChildProcess::start(command, log, launcher::ProcessGroup::separate);
     if (!child) {
       return refusal("NOT_STARTED", child.error());
     }

@@ -75,9 +75,9 @@ std::expected<void, std::string> recover_alone(wal::FileSystem& files, const Rec
     return std::unexpected("cannot initialize libsodium to generate random numbers");
   }
   const auto names = files.list(options.data_folder);
-  if (!names || std::ranges::find(*names, "log") == names->end()) {
+  if (!names || is_log_missing(files, options.data_folder)) {
     // Check this before opening the folder, because opening it would create an empty log.
-    return std::unexpected(options.data_folder + " contains no node data");
+    return std::unexpected(options.data_folder + " contains no node data, or its log is missing");
   }
   auto folder =
       open_data_folder(files, options.data_folder, {.seed = randombytes_random()},

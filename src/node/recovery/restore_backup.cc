@@ -90,10 +90,17 @@ RestoreResult restore_backup(wal::FileSystem& files, const BackupReader& reader,
   }
   const std::vector<std::string>& names = *listed;
   const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
-  if (has("log") || (!has(kRestoringFolder) && std::ranges::any_of(names, is_state_or_companion_file))) {
+  if (!is_log_missing(files, data_folder) ||
+      (!has(kRestoringFolder) && std::ranges::any_of(names, is_state_or_companion_file))) {
     return std::unexpected(data_folder +
                            " already contains node data and was not changed; use an empty --data, or run "
                            "parleyd with --set-aside first");
+  }
+  if (has("log")) {
+    return std::unexpected(
+        data_folder +
+        "/log holds no log, but a restore must create that folder itself; remove it, after unmounting it if "
+        "it is a mount point. You can move the restored log to another disk afterwards");
   }
   const std::string staging_folder = data_folder + "/" + kRestoringFolder;
   auto made = wal::make_durable_folder(files, data_folder);

@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "base/net/address.h"
+#include "wal/segment_allocator.h"
 
 namespace parley::node {
 namespace {
@@ -89,6 +90,14 @@ std::optional<std::string> check_loopback_peer_address(const FolderOwner& owner,
       "unless all members run on this machine, start it with the cluster's --cluster list or with a "
       "reachable --peer address",
       members, identity.cluster_list.front().peer_address);
+}
+
+bool is_log_missing(wal::FileSystem& files, const std::string& path) {
+  const auto is_segment = [](const std::string& name) {
+    return wal::parse_segment_file_name(name).has_value();
+  };
+  const auto names = files.list(path + "/log");
+  return names && std::ranges::none_of(*names, is_segment);
 }
 
 std::string describe_folder_error(const std::string& path, const wal::DiskError& error) {
