@@ -65,7 +65,7 @@ class RepositoryLock {
   const LockKind kind_;
   const LockOwner owner_;
   std::string name_;
-  // The earlier lock objects that failed renewals did not delete. The destructor deletes them.
+  // Old lock objects that remain because a renewal failed. The destructor deletes them.
   std::vector<std::string> old_names_;
   std::int64_t written_unix_s_ = 0;
   bool has_found_abandoned_lock_ = false;

@@ -22,12 +22,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Returns true for the files and folders that mark a removed node, a wipe or a restore.
-bool is_marker(const std::string& name) {
-  return name == node::kRemovedMarkerFile || name == node::kWipeMarkerFile || name == node::kJoinMarkerFile ||
-         name == node::kRestoringFolder;
-}
-
 // Returns true if a node creates entries of this name in its data folder. That includes SQLite's companion
 // files, such as "state.db-wal", and states that were moved aside, such as "state-2.db.of-lost-log-0".
 bool is_node_entry(const std::string& name) {
@@ -181,12 +175,9 @@ std::expected<std::string, std::string> set_data_folder_aside(wal::FileSystem& f
   return aside->string();
 }
 
-MissingData find_missing_data(wal::FileSystem& files, const std::string& path) {
-  const auto names = files.list(path);
-  if (!names || std::ranges::any_of(*names, is_marker) || !node::is_log_missing(files, path)) {
-    return MissingData::none;
-  }
-  return std::ranges::any_of(*names, node::is_state_file) ? MissingData::log : MissingData::log_and_state;
+bool is_marker(const std::string& name) {
+  return name == node::kRemovedMarkerFile || name == node::kWipeMarkerFile || name == node::kJoinMarkerFile ||
+         name == node::kRestoringFolder;
 }
 
 std::uint64_t file_system_type(const std::string& path) {

@@ -27,15 +27,7 @@ namespace parley::parleyd {
 // such a file system, the mount options decide whether the node's lock keeps other machines out.
 [[nodiscard]] std::optional<std::string> shared_folder_warning(const std::string& path, std::uint64_t type);
 
-enum class MissingData : std::uint8_t {
-  none,
-  log,            // The folder has a state but no log, as when the log's disk is not mounted.
-  log_and_state,  // The folder is new, was wiped, or is on a disk that is not mounted.
-};
-
-// Reports what the data folder lacks, without changing it. Returns `none` if the folder cannot be read, or if
-// a marker explains the missing data, such as that of an unfinished restore. Opening the folder handles both
-// cases.
-[[nodiscard]] MissingData find_missing_data(wal::FileSystem& files, const std::string& path);
+// Returns true if `name` is one of the files or folders that mark a removed node, a wipe or a restore.
+[[nodiscard]] bool is_marker(const std::string& name);
 
 }  // namespace parley::parleyd

@@ -37,6 +37,7 @@
 #include "parleyd/folder_owner.h"
 #include "parleyd/logging.h"
 #include "parleyd/membership_recorder.h"
+#include "parleyd/missing_data_check.h"
 #include "parleyd/options.h"
 #include "parleyd/recover_and_restore.h"
 #include "parleyd/reset.h"
@@ -53,7 +54,7 @@ constexpr int kCannotStart = 1;
 constexpr auto kShutdownGracePeriod = std::chrono::milliseconds(2'000);
 constexpr auto kTaskStopTimeout = std::chrono::seconds(10);
 
-node::ReplicaOptions replica_options(const Options& options, const MembershipRecorder& recorder,
+node::ReplicaOptions replica_options(const Options& options, const node::BootstrapGuard& guard,
                                      std::shared_ptr<gateway::EventLoop> loop) {
   node::ReplicaOptions replica;
   replica.core_thread = gateway::make_core_on_event_loop(std::move(loop));
@@ -65,7 +66,7 @@ node::ReplicaOptions replica_options(const Options& options, const MembershipRec
   for (const auto& address : options.join) {
     replica.join.push_back(base::to_string(address));
   }
-  replica.bootstrap_guard = recorder.guard();
+  replica.bootstrap_guard = guard;
   replica.priority = options.priority;
   replica.solo_bootstrap_delay = 2 * gateway::PeerTransportOptions().max_backoff;
   replica.peer_address = base::to_string(options.advertise_peer);
@@ -268,27 +269,6 @@ bool serve(const Options& options, const Network& network, node::Replica& replic
   return must_restart;
 }
 
-// Keeps a single server that has lost data from replacing its chat with an empty one. Call this before the
-// data folder is opened. Opening the folder creates a log, which hides the loss from the next start and makes
-// --restore refuse the folder.
-std::expected<void, std::string> check_for_missing_data(wal::FileSystem& files, const Options& options,
-                                                        const node::BootstrapGuard& guard) {
-  const MissingData missing = find_missing_data(files, options.data_folder);
-  const bool is_single_server = !options.has_cluster_list && options.join.empty() && guard.rejoin.empty();
-  if (missing == MissingData::log && is_single_server && !options.bootstrap) {
-    return std::unexpected(fmt::format(
-        "{0} contains the state of a chat, but its log is missing. If {0}/log is on another disk, check that "
-        "the disk is mounted. If this node belongs to a cluster, start it with --join. Otherwise stop the "
-        "service, run parleyd with --set-aside, and restore a backup with --restore. To start a new, empty "
-        "chat here instead, run parleyd once with --bootstrap",
-        options.data_folder));
-  }
-  if (missing != MissingData::none && !guard.refusal.empty()) {
-    return std::unexpected(guard.refusal);
-  }
-  return {};
-}
-
 // Runs the node until it stops. Returns the exit code, or nullopt if the process must restart itself.
 std::optional<int> run(const Options& options) {
   for (const std::string& warning : collect_warnings(options)) {
@@ -333,10 +313,11 @@ std::optional<int> run(const Options& options) {
     }
   }
   MembershipRecorder recorder(options);
-  if (const auto allowed = check_for_missing_data(*files, options, recorder.guard()); !allowed) {
-    return fail_startup(allowed.error());
+  const auto guard = check_for_missing_data(*files, options, recorder.guard());
+  if (!guard) {
+    return fail_startup(guard.error());
   }
-  auto replica = node::Replica::open(replica_options(options, recorder, loop), *files, **transport);
+  auto replica = node::Replica::open(replica_options(options, *guard, loop), *files, **transport);
   if (!replica) {
     return fail_startup(replica.error());
   }

@@ -167,7 +167,7 @@ class Membership(ProgramTest):
         machines.launch(1, "--set-aside")
         self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 0)
         self.assert_refuses_to_start(machines, "has run a chat before")
-        self.assert_refuses_to_start(machines, "a restore must create that folder itself", "--restore", backup)
+        self.assert_refuses_to_start(machines, "because a restore creates this folder", "--restore", backup)
 
         shutil.rmtree(data / "log")
         machines.launch(1, "--restore", backup)
@@ -195,10 +195,21 @@ class Membership(ProgramTest):
 
         machines.stop()
         shutil.rmtree(data / "log")
+        # An unsuccessful attempt to join creates an empty log, which must not hide the loss.
+        machines.launch(1, f"--join=127.0.0.1:{free_port()}")
+        machines.wait_for_log(1, "listening:")
+        machines.stop()
+        machines.launch(1)
+        machines.wait_for_log(1, "lost its log earlier")
+        self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 1)
+
         machines.launch(1, "--bootstrap")
         machines.wait_until_ready(1)
         self.assertNotEqual(self.status(machines, 1)["clusterId"], old_id)
         self.assertTrue((data / "state.db.of-lost-log-0").exists())
+        machines.stop()
+        machines.launch(1)
+        machines.wait_until_ready(1)
 
     def test_reset_starts_a_new_cluster_only_once_every_member_is_empty(self) -> None:
         machines = self.machines(2, "config")

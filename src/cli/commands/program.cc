@@ -145,7 +145,8 @@ ExitCode report_unfinished_retry(const CliContext& context, const args::ParsedCo
     return code;
   }
   return context.report_unknown_outcome(
-      {base::outcome_unknown(base::Code::unavailable, "RETRY_UNFINISHED", "the retry did not finish"),
+      {base::outcome_unknown(base::Code::unavailable, "RETRY_UNFINISHED",
+                             "this retry could not find out whether the earlier attempt took effect"),
        request_id->second});
 }
 

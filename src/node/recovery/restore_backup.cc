@@ -99,8 +99,8 @@ RestoreResult restore_backup(wal::FileSystem& files, const BackupReader& reader,
   if (has("log")) {
     return std::unexpected(
         data_folder +
-        "/log holds no log, but a restore must create that folder itself; remove it, after unmounting it if "
-        "it is a mount point. You can move the restored log to another disk afterwards");
+        "/log is in the way, because a restore creates this folder. It contains no log, so unmount it if "
+        "necessary, and remove it. You can move the restored log to another disk afterwards");
   }
   const std::string staging_folder = data_folder + "/" + kRestoringFolder;
   auto made = wal::make_durable_folder(files, data_folder);

@@ -145,7 +145,7 @@ std::expected<void, std::string> set_states_of_lost_log_aside(wal::FileSystem& f
     }
     if (auto done = set_state_aside(
             files, path,
-            {.state_file = name, .suffix = "of-lost-log", .reason = "belongs to a log that was lost"});
+            {.state_file = name, .suffix = kLostLogSuffix, .reason = "belongs to a log that was lost"});
         !done) {
       return done;
     }

@@ -43,8 +43,8 @@ struct FolderOwner {
                                                                      const StartupIdentity& identity);
 
 // Returns true if the `log` folder in `path` is missing or has no segment, like the mount point of a disk
-// that is not mounted. Returns false if that folder cannot be read. Unlike opening the log, this creates no
-// files.
+// that is not mounted. Returns false if that folder exists but cannot be read. Unlike opening the log, this
+// creates no files.
 [[nodiscard]] bool is_log_missing(wal::FileSystem& files, const std::string& path);
 
 // Turns a disk error from opening the data folder at `path` into a message for the operator.

@@ -31,6 +31,9 @@ inline constexpr const char* kJoinMarkerFile = "joins";
 inline constexpr const char* kRestoringFolder = "restoring";
 // The name of the state file until the first snapshot replaces it.
 inline constexpr const char* kInitialStateFile = "state.db";
+// A state whose log was lost is kept under a name with this suffix and a number, as in
+// state.db.of-lost-log-0.
+inline constexpr const char* kLostLogSuffix = "of-lost-log";
 // The snapshot that is being received.
 inline constexpr std::string_view kIncomingSnapshotFile = "incoming.db";
 // A state that has diverged, or that was found damaged at startup, is kept under this name for inspection.

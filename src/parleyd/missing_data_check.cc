@@ -1,0 +1,59 @@
+#include "parleyd/missing_data_check.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "node/storage/data_folder_checks.h"
+#include "node/storage/snapshot_files.h"
+#include "parleyd/data_folder.h"
+
+namespace parley::parleyd {
+namespace {
+
+constexpr const char* kLostLogAdvice =
+    "If this node belongs to a cluster, start it with its --id and --join. A single server needs a backup: "
+    "keep it from restarting, run parleyd with --set-aside, and then with --restore. To start a new, empty "
+    "chat here instead, run parleyd once with --bootstrap";
+
+// Returns true if a node with an empty log would start a new chat alone, although the operator has not
+// allowed that with --bootstrap or --cluster.
+bool would_start_over_unasked(const Options& options, const node::BootstrapGuard& guard) {
+  return !options.bootstrap && !options.has_cluster_list && options.join.empty() && guard.rejoin.empty();
+}
+
+bool is_state_of_lost_log(const std::string& name) { return name.contains(node::kLostLogSuffix); }
+
+}  // namespace
+
+std::expected<node::BootstrapGuard, std::string> check_for_missing_data(wal::FileSystem& files,
+                                                                        const Options& options,
+                                                                        node::BootstrapGuard guard) {
+  const std::string& folder = options.data_folder;
+  const auto names = files.list(folder);
+  // The replica reports an unreadable folder when it opens the folder, and it also acts on the markers.
+  if (!names || std::ranges::any_of(*names, is_marker)) {
+    return guard;
+  }
+  const bool is_log_missing = node::is_log_missing(files, folder);
+  if (would_start_over_unasked(options, guard)) {
+    if (is_log_missing && std::ranges::any_of(*names, node::is_state_file)) {
+      return std::unexpected(
+          fmt::format("{0} contains the state of a chat, but its log is missing; nothing was changed. If "
+                      "{0}/log was moved or is on another disk, put it back or mount that disk. {1}",
+                      folder, kLostLogAdvice));
+    }
+    // An unsuccessful attempt to join leaves a log without entries, and the old state under another name. The
+    // replica ignores this refusal once the log has entries.
+    if (std::ranges::any_of(*names, is_state_of_lost_log)) {
+      guard.refusal = fmt::format("{} lost its log earlier, and this node has not joined a cluster since. {}",
+                                  folder, kLostLogAdvice);
+    }
+  }
+  if (is_log_missing && !guard.refusal.empty()) {
+    return std::unexpected(guard.refusal);
+  }
+  return guard;
+}
+
+}  // namespace parley::parleyd
