@@ -124,7 +124,7 @@ constexpr Flag kFlags[] = {
     {kRecoveryGroup, "--set-aside", nullptr,
      "Move this node's data into a new subfolder of --data, and exit"},
     {kRecoveryGroup, "--bootstrap", nullptr,
-     "Allow a new cluster if --data has no log, even if this machine has run a chat before"}};
+     "Allow a new cluster if the log is missing or empty, even if this machine has run a chat before"}};
 
 // What the command line says about each flag, by the flag's name.
 struct FlagValues {

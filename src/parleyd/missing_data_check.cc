@@ -12,13 +12,13 @@ namespace parley::parleyd {
 namespace {
 
 constexpr const char* kLostLogAdvice =
-    "If this node belongs to a cluster, start it with its --id and --join. A single server needs a backup: "
-    "keep it from restarting, run parleyd with --set-aside, and then with --restore. To start a new, empty "
-    "chat here instead, run parleyd once with --bootstrap";
+    "If this node belongs to a cluster, start it with its --id and --join. If a single server's log is lost, "
+    "stop the service, run parleyd with --set-aside, and restore a backup with --restore. To start a new, "
+    "empty chat here instead, run parleyd once with --bootstrap";
 
 // Returns true if a node with an empty log would start a new chat alone, although the operator has not
 // allowed that with --bootstrap or --cluster.
-bool would_start_over_unasked(const Options& options, const node::BootstrapGuard& guard) {
+bool would_bootstrap_by_default(const Options& options, const node::BootstrapGuard& guard) {
   return !options.bootstrap && !options.has_cluster_list && options.join.empty() && guard.rejoin.empty();
 }
 
@@ -36,7 +36,7 @@ std::expected<node::BootstrapGuard, std::string> check_for_missing_data(wal::Fil
     return guard;
   }
   const bool is_log_missing = node::is_log_missing(files, folder);
-  if (would_start_over_unasked(options, guard)) {
+  if (would_bootstrap_by_default(options, guard)) {
     if (is_log_missing && std::ranges::any_of(*names, node::is_state_file)) {
       return std::unexpected(
           fmt::format("{0} contains the state of a chat, but its log is missing; nothing was changed. If "
@@ -46,8 +46,10 @@ std::expected<node::BootstrapGuard, std::string> check_for_missing_data(wal::Fil
     // An unsuccessful attempt to join leaves a log without entries, and the old state under another name. The
     // replica ignores this refusal once the log has entries.
     if (std::ranges::any_of(*names, is_state_of_lost_log)) {
-      guard.refusal = fmt::format("{} lost its log earlier, and this node has not joined a cluster since. {}",
-                                  folder, kLostLogAdvice);
+      guard.refusal = fmt::format(
+          "{} lost its log earlier, and its current log is empty. If you still have the old log, see "
+          "\"Starting without the log\" in the manual. {}",
+          folder, kLostLogAdvice);
     }
   }
   if (is_log_missing && !guard.refusal.empty()) {

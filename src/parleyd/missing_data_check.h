@@ -1,5 +1,6 @@
 // Keeps a single server that has lost its data, or only its log, from replacing its chat with an empty one.
-// The check runs on the main thread at startup, and changes no files.
+// The operator can allow that with --bootstrap, --reset or --cluster. The check runs on the main thread at
+// startup, and changes no files.
 #pragma once
 
 #include <expected>
@@ -11,9 +12,9 @@
 
 namespace parley::parleyd {
 
-// Returns an error if the node must not start. Otherwise returns the guard with which to open the replica:
-// `guard`, which follows from the membership record, with a refusal added if the folder shows an earlier loss
-// of the log.
+// Returns an error if the node must not start. Otherwise returns the BootstrapGuard for the replica.
+// That is the MembershipRecorder's `guard`, with a refusal added if the folder shows an earlier loss of the
+// log.
 //
 // Call this before the data folder is opened. Opening the folder renames the old state and creates a log,
 // after which --restore refuses the folder.

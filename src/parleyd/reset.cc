@@ -39,7 +39,7 @@ int set_data_aside(const Options& options) {
     fmt::print(stderr, "--set-aside: {}\n", aside.error());
     return EXIT_FAILURE;
   }
-  // Remove the empty log folder too, because --restore would treat it as a node's data.
+  // Remove the empty log folder too, because --restore refuses to run while that folder exists.
   const std::filesystem::path log = options.data_folder + "/log";
   if (std::error_code ignored; !is_symlink(log, ignored)) {
     std::filesystem::remove(log / "lock", ignored);

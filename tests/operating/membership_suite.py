@@ -167,7 +167,7 @@ class Membership(ProgramTest):
         machines.launch(1, "--set-aside")
         self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 0)
         self.assert_refuses_to_start(machines, "has run a chat before")
-        self.assert_refuses_to_start(machines, "because a restore creates this folder", "--restore", backup)
+        self.assert_refuses_to_start(machines, "a restore must create this folder", "--restore", backup)
 
         shutil.rmtree(data / "log")
         machines.launch(1, "--restore", backup)
@@ -187,6 +187,9 @@ class Membership(ProgramTest):
         (data / "log").mkdir()  # An unmounted disk leaves its empty mount point.
         self.assert_refuses_to_start(machines, "but its log is missing")
         self.assert_refuses_to_start(machines, "or its log is missing", "--recover-alone")
+        (data / "restoring").mkdir()
+        self.assert_refuses_to_start(machines, "did not finish; run --restore again")
+        (data / "restoring").rmdir()
 
         (machines.folder / "unmounted").rename(data / "log")
         machines.launch(1)

@@ -459,7 +459,8 @@ class Installation {
     const std::string id = plan_.settings.contains("id") ? plan_.settings.at("id") : "1";
     std::vector<std::string> command = {paths_.parleyd, "--data", paths_.data, "--id", id};
     command.insert(command.end(), {"--client", loopback(0), "--peer", loopback(1), "--http", loopback(2)});
-    // If an existing chat has lost its log, the node must fail instead of starting an empty chat.
+    // Only a new chat gets --bootstrap. With that flag, an existing chat that has lost its log would be
+    // replaced by an empty one.
     if (plan_.data_step == DataStep::create) {
       command.emplace_back("--bootstrap");
     }

@@ -99,7 +99,7 @@ RestoreResult restore_backup(wal::FileSystem& files, const BackupReader& reader,
   if (has("log")) {
     return std::unexpected(
         data_folder +
-        "/log is in the way, because a restore creates this folder. It contains no log, so unmount it if "
+        "/log exists, but a restore must create this folder. The folder contains no log, so unmount it if "
         "necessary, and remove it. You can move the restored log to another disk afterwards");
   }
   const std::string staging_folder = data_folder + "/" + kRestoringFolder;

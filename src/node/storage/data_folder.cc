@@ -293,7 +293,7 @@ wal::DiskResult<void> write_wipe_marker(wal::FileSystem& files, const std::strin
 
 namespace {
 
-std::optional<std::string> check_marker_files(const std::string& path,
+std::optional<std::string> check_marker_files(wal::FileSystem& files, const std::string& path,
                                               const std::vector<std::string>& names) {
   const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
   if (has(kRemovedMarkerFile)) {
@@ -302,7 +302,7 @@ std::optional<std::string> check_marker_files(const std::string& path,
         "with --join and either use a different --data or add --reset once to empty that folder",
         path);
   }
-  if (has(kRestoringFolder) && !has("log")) {
+  if (has(kRestoringFolder) && is_log_missing(files, path)) {
     return fmt::format("a restore into {} did not finish; run --restore again, or abandon it with --reset",
                        path);
   }
@@ -327,7 +327,7 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
   }
   limit_sqlite_wal(files, path, state);
   const auto names = files.list(path);
-  if (auto refused = names ? check_marker_files(path, *names) : std::nullopt) {
+  if (auto refused = names ? check_marker_files(files, path, *names) : std::nullopt) {
     return std::unexpected(*std::move(refused));
   }
   bool has_join_marker = names && std::ranges::find(*names, kJoinMarkerFile) != names->end();
