@@ -11,11 +11,11 @@
 #include "base/text/prometheus_text.h"
 #include "chat/query/reader.h"
 #include "http_client/get.h"
+#include "node/storage/data_folder_checks.h"
 #include "node/storage/snapshot_files.h"
 #include "raft/membership.h"
 #include "tls/blocking_connection.h"
 #include "wal/log.h"
-#include "wal/segment_allocator.h"
 
 namespace parley::parleyd {
 namespace {
@@ -28,16 +28,12 @@ struct StoredState {
   std::vector<chat::NodeAddresses> addresses;
 };
 
-std::optional<wal::Recovered> read_log(wal::FileSystem& files, const std::string& folder) {
-  const auto names = files.list(folder);
-  const auto is_segment = [](const std::string& name) {
-    return wal::parse_segment_file_name(name).has_value();
-  };
-  if (!names || std::ranges::none_of(*names, is_segment)) {
-    return std::nullopt;  // There is no log, and Log::open() must not create one.
+std::optional<wal::Recovered> read_log(wal::FileSystem& files, const std::string& data_folder) {
+  if (node::is_log_missing(files, data_folder)) {
+    return std::nullopt;  // Log::open() would create a log.
   }
-  auto opened =
-      wal::Log::open(files, folder, {.seed = std::random_device()(), .preallocates_in_thread = false});
+  auto opened = wal::Log::open(files, data_folder + "/log",
+                               {.seed = std::random_device()(), .preallocates_in_thread = false});
   return opened ? std::optional(std::move(opened->recovered)) : std::nullopt;
 }
 
@@ -136,7 +132,7 @@ const ProbedMember* ClusterProbe::find_complete_copy() const {
 
 std::optional<ClusterProbe> probe_cluster(wal::FileSystem& files, const Options& options) {
   const std::string& folder = options.data_folder;
-  const auto recovered = read_log(files, folder + "/log");
+  const auto recovered = read_log(files, folder);
   if (!recovered) {
     return std::nullopt;
   }

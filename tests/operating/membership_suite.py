@@ -172,6 +172,8 @@ class Membership(ProgramTest):
         shutil.rmtree(data / "log")
         machines.launch(1, "--restore", backup)
         self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 0)
+        # The message above says that the restored log can be moved to another disk.
+        (data / "log").symlink_to((data / "log").rename(machines.folder / "other-disk"))
         machines.launch(1)
         machines.wait_until_ready(1)
 
@@ -190,6 +192,10 @@ class Membership(ProgramTest):
         (data / "restoring").mkdir()
         self.assert_refuses_to_start(machines, "did not finish; run --restore again")
         (data / "restoring").rmdir()
+        temporary_segment = data / "log" / f"{1:020}.tmp"
+        temporary_segment.touch()
+        self.assert_refuses_to_start(machines, "but its log is missing")
+        temporary_segment.unlink()
 
         (machines.folder / "unmounted").rename(data / "log")
         machines.launch(1)

@@ -94,7 +94,9 @@ std::optional<std::string> check_loopback_peer_address(const FolderOwner& owner,
 
 bool is_log_missing(wal::FileSystem& files, const std::string& path) {
   const auto is_segment = [](const std::string& name) {
-    return wal::parse_segment_file_name(name).has_value();
+    // Recovery ignores a temporary segment, so such a file does not count as a log.
+    const auto segment = wal::parse_segment_file_name(name);
+    return segment && segment->kind != wal::SegmentFileKind::temporary;
   };
   const auto names = files.list(path + "/log");
   return names && std::ranges::none_of(*names, is_segment);
