@@ -16,8 +16,8 @@ constexpr const char* kLostLogAdvice =
     "stop the service, run parleyd with --set-aside, and restore a backup with --restore. To start a new, "
     "empty chat here instead, run parleyd once with --bootstrap";
 
-// Returns true if a node with an empty log would start a new chat alone, although the operator has not
-// allowed that with --bootstrap or --cluster.
+// Returns true if the node knows of no cluster to join, and the operator has not asked for a new cluster with
+// --bootstrap or --cluster. If its log is empty, such a node bootstraps a single-node cluster.
 bool would_bootstrap_by_default(const Options& options, const node::BootstrapGuard& guard) {
   return !options.bootstrap && !options.has_cluster_list && options.join.empty() && guard.rejoin.empty();
 }
@@ -31,7 +31,8 @@ std::expected<node::BootstrapGuard, std::string> check_for_missing_data(wal::Fil
                                                                         node::BootstrapGuard guard) {
   const std::string& folder = options.data_folder;
   const auto names = files.list(folder);
-  // The replica reports an unreadable folder when it opens the folder, and it also acts on the markers.
+  // Leave two cases to node::open_data_folder(), which handles them itself: a folder that cannot be read, and
+  // a folder that is marked as removed, wiped or partly restored.
   if (!names || std::ranges::any_of(*names, is_marker)) {
     return guard;
   }

@@ -191,8 +191,8 @@ TEST(CliOutcome, J22_EveryWriteAcceptsRequestIdOption) {
   }
 }
 
-// Exit code 3 tells a script that the command had no effect. The script could then send the message under a
-// new request id, although the first attempt may have posted it.
+// A retry must not exit with 3, which means that the command had no effect. A script could then send the
+// message again under a new request id, although the first attempt may have posted it.
 TEST(CliOutcome, RetryThatCannotLookUpTheRoomLeavesTheOutcomeUnknown) {
   const std::string id = "01890a5d-ac96-774c-bcce-b302099a8057";
   LoggedInUser ann({});
