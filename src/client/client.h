@@ -20,7 +20,7 @@
 #include "base/error.h"
 #include "base/net/address.h"
 #include "client/request_id_generator.h"
-#include "client/server_list.h"
+#include "client/server_picker.h"
 #include "client/write_outcome.h"
 #include "parley/v1/api.pb.h"
 #include "tls/types.h"

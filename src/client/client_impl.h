@@ -64,7 +64,7 @@ class Client::Impl {
   base::HostResolver resolver_;
   std::vector<std::unique_ptr<Connection>> connections_;
   mutable std::mutex mutex_;  // Guards the fields below.
-  ServerList servers_;
+  ServerPicker servers_;
   std::string token_;
   std::string cluster_id_;
 };

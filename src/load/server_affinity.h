@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "client/server_list.h"
+#include "client/server_picker.h"
 
 namespace parley::load {
 

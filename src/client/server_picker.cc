@@ -1,4 +1,4 @@
-#include "client/server_list.h"
+#include "client/server_picker.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 
 namespace parley::client {
 
-ServerList::ServerList(std::size_t count, std::size_t start, SkipTimes skip)
+ServerPicker::ServerPicker(std::size_t count, std::size_t start, SkipTimes skip)
     : servers_(count), next_(count == 0 ? 0 : start % count), skip_(skip) {
   base::ensure(count > 0, "a client needs at least one server");
   for (Server& server : servers_) {
@@ -14,7 +14,7 @@ ServerList::ServerList(std::size_t count, std::size_t start, SkipTimes skip)
   }
 }
 
-std::size_t ServerList::pick(Time now, std::optional<std::size_t> avoid) {
+std::size_t ServerPicker::pick(Time now, std::optional<std::size_t> avoid) {
   std::optional<std::size_t> soonest;
   for (std::size_t step = 0; step < servers_.size(); ++step) {
     const std::size_t index = (next_ + step) % servers_.size();
@@ -37,18 +37,18 @@ std::size_t ServerList::pick(Time now, std::optional<std::size_t> avoid) {
   return *soonest;
 }
 
-void ServerList::record_failure(std::size_t server, Time now) {
+void ServerPicker::record_failure(std::size_t server, Time now) {
   Server& entry = servers_[server];
   entry.skipped_until = now + entry.next_skip;
   entry.next_skip = std::min(entry.next_skip * 2, skip_.max);
 }
 
-void ServerList::record_success(std::size_t server) {
+void ServerPicker::record_success(std::size_t server) {
   servers_[server].skipped_until = Time{};
   servers_[server].next_skip = skip_.initial;
 }
 
-bool ServerList::any_healthy(Time now) const {
+bool ServerPicker::any_healthy(Time now) const {
   return std::ranges::any_of(servers_, [now](const Server& entry) { return entry.skipped_until <= now; });
 }
 

@@ -1,5 +1,5 @@
-// ServerList chooses the server for each attempt. It goes round-robin over the healthy servers. A server that
-// fails is skipped for a while, and that time doubles with each further failure.
+// ServerPicker chooses the server for each attempt. It goes round-robin over the healthy servers. A server
+// that fails is skipped for a while, and that time doubles with each further failure.
 //
 // Passive and not thread-safe. Client::Impl guards it with a mutex.
 #pragma once
@@ -17,12 +17,12 @@ struct SkipTimes {
   std::chrono::milliseconds max{8'000};
 };
 
-class ServerList {
+class ServerPicker {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
   // `start`, modulo `count`, is the first server to pick. Clients choose it at random, to spread their load.
-  ServerList(std::size_t count, std::size_t start, SkipTimes skip);
+  ServerPicker(std::size_t count, std::size_t start, SkipTimes skip);
 
   // Returns the server for the next attempt. It is the first of these that exists:
   // 1. The next server in round-robin order that is neither skipped nor `avoid`.
