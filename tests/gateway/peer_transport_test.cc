@@ -364,8 +364,8 @@ TEST(PeerTransport, KeepsOneLinkPerPeerDespiteSeveralAddresses) {
   const Peer c(member(3));
   const auto port = b->transport->port();
   const std::string other_address = "localhost:" + std::to_string(port);
-  // Three of these entries lead to node 2. Any of their links may connect first, but only the link of the
-  // entry that has node 2's id remains.
+  // Node 2 is listed three times: twice by address only, and once with its id. Any of the three links may
+  // connect first, but only the link that was configured with the id stays open.
   a.transport->set_peers({{.id = {}, .addresses = {b->address()}},
                           {.id = {}, .addresses = {other_address}},
                           {.id = {}, .addresses = {c.address()}},

@@ -182,8 +182,9 @@ void MarkdownWriter::add_code_block(std::string_view code, std::string_view lang
   });
 }
 
-// Passes the code blocks whose fence starts a line to add_code_block(), which always writes a closing fence.
-// So such a block does not stay open if the message is truncated, or if the input lacks the closing fence.
+// A line that consists of three or more backticks and an optional language name opens a code block. Such a
+// block is written with add_code_block(), which always adds a closing fence. The block is therefore closed
+// even if the message is truncated or the input has no closing fence.
 void MarkdownWriter::add_markdown(std::string_view markdown) {
   const std::string cleaned = is_full() ? "" : clean_text(markdown);
   if (base::is_blank(cleaned)) {

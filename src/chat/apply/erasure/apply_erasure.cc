@@ -59,7 +59,8 @@ CommandResult CommandExecutor::apply(const EraseAccount& command) {
   if (const Verdict verdict = check_may_lose_admin_rights(id); verdict != Verdict::done) {
     return refuse(verdict);
   }
-  // Delete before renaming: another account may be named "erased-ID", and only deleted ones may share a name.
+  // Mark the account as deleted before renaming it. Another account may already be named "erased-ID", and the
+  // unique index on names ignores only deleted accounts.
   store_.accounts.mark_deleted(id);
   store_.accounts.rename(*account, "erased-" + std::to_string(id.value()));
   store_.erasures.mark_erased(id, command.erases_messages);
