@@ -31,10 +31,10 @@ struct ClientOptions {
   std::vector<base::Address> servers;         // Must not be empty.
   std::string token;                          // Empty if not logged in.
   std::chrono::milliseconds timeout{10'000};  // For a whole call, including all retries.
-  // The timeout of a call's first attempt. It doubles with each of the first five retries. A node that loses
-  // its leader needs up to 2.6 s to refuse a write for that reason. The default of `attempt_timeout` is
-  // longer than 2.6 s, so that the write gets this definite refusal instead of timing out with an unknown
-  // outcome.
+  // The timeout of a call's first attempt. It doubles with each of the first five retries. The default is
+  // longer than the 2.6 s that a node may need to refuse a write for lack of a leader: 600 ms to notice the
+  // loss, plus base::kNoLeaderTimeout_ms. A write that the node has not sent to any leader therefore gets
+  // this definite refusal, instead of timing out with an unknown outcome.
   std::chrono::milliseconds attempt_timeout{4'000};
   std::chrono::milliseconds connect_timeout{1'000};
   std::chrono::milliseconds keepalive_interval{2'000};

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "cli/terminal/output.h"
+
 namespace parley::cli {
 namespace {
 
@@ -10,6 +12,15 @@ TEST(Progress, LineIsTruncatedToTerminalWidth) {
   EXPECT_EQ(format_progress_line("sending", 3, 80), "sending ... 3 s");
   EXPECT_EQ(format_progress_line("Gr\u00fc\u00dfe an Bob", 12, 14), "Gr\u00fc\u00df ... 12 s");
   EXPECT_EQ(format_progress_line("sending", 3, 5), " ... 3 s");
+}
+
+TEST(Progress, RetryLineNamesTheServerOnce) {
+  const std::string server = "127.0.0.1:7700";
+  EXPECT_EQ(describe_retry(server, base::refused(base::Code::unavailable, "NO_CONNECTION",
+                                                 "cannot connect to " + server)),
+            "cannot connect to 127.0.0.1:7700; retrying");
+  EXPECT_EQ(describe_retry(server, base::refused(base::Code::unavailable, "NO_LEADER", "No leader.")),
+            "127.0.0.1:7700: No leader; retrying");
 }
 
 }  // namespace

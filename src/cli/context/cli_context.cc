@@ -251,12 +251,7 @@ client::CallOptions CliContext::call_options(Progress& progress) {
   options.on_retry = [&progress, as_json = json(),
                       was_reported = std::make_shared<bool>(false)](const client::RetryInfo& retry) {
     const bool is_unknown = retry.error.outcome == base::Outcome::unknown;
-    std::string cause = describe(retry.error);
-    if (cause.ends_with('.')) {
-      cause.pop_back();
-    }
-    const std::string line = fmt::format("{}: {}; {}retrying", base::escape_line(retry.server), cause,
-                                         is_unknown ? "outcome unknown, " : "");
+    const std::string line = describe_retry(retry.server, retry.error);
     if (is_unknown && !std::exchange(*was_reported, true)) {
       progress.print_notice(as_json ? retry_json(retry.server, retry.error) : "parley: " + line);
     }

@@ -1,6 +1,6 @@
 // A profile holds what `parley` stores between commands: the servers, the account, its token and the TLS
-// settings. Each profile is the file $XDG_CONFIG_HOME/parley/NAME.toml, with mode 0600 in a folder with mode
-// 0700.
+// settings. Each profile is the file $XDG_CONFIG_HOME/parley/NAME.toml, by default in ~/.config/parley. The
+// file has mode 0600, and its folder has mode 0700.
 //
 // Used only on the main thread.
 #pragma once

@@ -146,4 +146,15 @@ std::string describe(const base::Error& error) {
   return text + (error.reason == "NO_SUCH_METHOD" ? " The node runs an older release; upgrade it." : "");
 }
 
+std::string describe_retry(std::string_view server, const base::Error& error) {
+  std::string cause = describe(error);
+  if (cause.ends_with('.')) {
+    cause.pop_back();
+  }
+  // The message of a failed connection already names the server.
+  const std::string prefix = error.reason == "NO_CONNECTION" ? "" : base::escape_line(server) + ": ";
+  return fmt::format("{}{}; {}retrying", prefix, cause,
+                     error.outcome == base::Outcome::unknown ? "outcome unknown, " : "");
+}
+
 }  // namespace parley::cli

@@ -64,5 +64,7 @@ template <class Ids>
 
 // Returns an escaped message for the user that describes the error and, if known, the remedy.
 [[nodiscard]] std::string describe(const base::Error& error);
+// Returns an escaped line for the user which says that an attempt at `server` failed and will be retried.
+[[nodiscard]] std::string describe_retry(std::string_view server, const base::Error& error);
 
 }  // namespace parley::cli
