@@ -98,16 +98,18 @@ std::expected<std::unique_ptr<Replica>, std::string> Replica::open(ReplicaOption
   }
   options.log.seed = random_seed();
   std::ranges::sort(options.cluster_list, {}, &ListedNode::id);
+  const BootstrapGuard& guard = options.bootstrap_guard;
+  const LostLog lost_log = guard.refuses_after_lost_log ? LostLog::refuse : LostLog::set_state_aside;
   auto folder = open_data_folder(files, options.data_folder, options.log,
                                  {.path = {},
                                   .vfs = options.sqlite_vfs,
                                   .checkpoint_wal_size_bytes = options.limits.checkpoint_wal_size_bytes,
                                   .uses_background_checkpoints = true},
-                                 {options.id, options.cluster_list});
+                                 {options.id, options.cluster_list}, {.lost_log = lost_log});
   if (!folder) {
     return std::unexpected(folder.error());
   }
-  if (const BootstrapGuard& guard = options.bootstrap_guard; !folder->bootstrap) {
+  if (!folder->bootstrap) {
     if (!guard.refusal.empty() && !folder->must_join) {
       return std::unexpected(guard.refusal);
     }

@@ -59,6 +59,8 @@ struct BootstrapGuard {
   // If not empty, the node does not start, and this is the error message. A node that must rejoin after a
   // rollback (DataFolder::must_join) ignores this field.
   std::string refusal{};
+  // If true, the node does not start if its data folder has lost its log (LostLog::refuse).
+  bool refuses_after_lost_log = false;
 };
 
 struct ReplicaOptions {

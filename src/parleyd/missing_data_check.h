@@ -13,11 +13,10 @@
 namespace parley::parleyd {
 
 // Returns an error if the node must not start. Otherwise returns the BootstrapGuard for the replica.
-// That is the MembershipRecorder's `guard`, with a refusal added if the folder shows an earlier loss of the
-// log.
+// That is the MembershipRecorder's `guard`, with `refuses_after_lost_log` filled in.
 //
-// Call this before the data folder is opened. Opening the folder renames the old state and creates a log,
-// after which --restore refuses the folder.
+// Call this before the replica opens the data folder. The replica enforces the guard too, but by then it has
+// created a log, and --restore refuses a folder that has a log.
 [[nodiscard]] std::expected<node::BootstrapGuard, std::string> check_for_missing_data(
     wal::FileSystem& files, const Options& options, node::BootstrapGuard guard);
 

@@ -79,9 +79,9 @@ std::expected<void, std::string> recover_alone(wal::FileSystem& files, const Rec
     // Check this before opening the folder, because opening it would create an empty log.
     return std::unexpected(options.data_folder + " contains no node data, or its log is missing");
   }
-  auto folder =
-      open_data_folder(files, options.data_folder, {.seed = randombytes_random()},
-                       {.path = {}, .vfs = options.sqlite_vfs}, {options.id, {}}, PendingWipe::postpone);
+  auto folder = open_data_folder(files, options.data_folder, {.seed = randombytes_random()},
+                                 {.path = {}, .vfs = options.sqlite_vfs}, {options.id, {}},
+                                 {.pending_wipe = PendingWipe::postpone, .lost_log = LostLog::refuse});
   if (!folder) {
     return std::unexpected(folder.error());
   }

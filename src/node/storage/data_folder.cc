@@ -129,18 +129,25 @@ bool is_empty_state(const chat::StateOptions& options) {
   return opened && (*opened)->applied().is_none();
 }
 
-// Renames all state files that are not empty, after the log was lost. Such a state must not be used, because
-// the entries of the new log may belong to a different history. Only the log recorded which state file was
-// current, so all of them are kept.
-std::expected<void, std::string> set_states_of_lost_log_aside(wal::FileSystem& files, const std::string& path,
-                                                              chat::StateOptions state) {
-  const auto names = files.list(path);
+// Called if the log has no entries. Any state that is not empty then belongs to a log that was lost, and must
+// not be used, because the entries of the new log may belong to a different history. Depending on `action`,
+// this function returns an error or renames those states. It keeps every state file, because only the lost
+// log recorded which of them was current.
+std::expected<void, std::string> handle_lost_log(wal::FileSystem& files, const std::string& path,
+                                                 chat::StateOptions state, LostLog action) {
+  auto names = files.list(path);
   if (!names) {
     return std::unexpected(describe_folder_error(path, names.error()));
   }
-  for (const std::string& name : *names) {
+  std::erase_if(*names, [&](const std::string& name) {
     state.path = path + "/" + name;
-    if (!is_state_file(name) || is_empty_state(state)) {
+    return is_state_file(name) && is_empty_state(state);
+  });
+  if (auto refused = action == LostLog::refuse ? check_for_lost_log(path, *names) : std::nullopt) {
+    return std::unexpected(*std::move(refused));
+  }
+  for (const std::string& name : *names) {
+    if (!is_state_file(name)) {
       continue;
     }
     if (auto done = set_state_aside(
@@ -320,8 +327,7 @@ void limit_sqlite_wal(wal::FileSystem& files, const std::string& path, chat::Sta
 
 std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, const std::string& path,
                                                         wal::Options log_options, chat::StateOptions state,
-                                                        const StartupIdentity& identity,
-                                                        PendingWipe pending_wipe) {
+                                                        const StartupIdentity& identity, OpenPolicy policy) {
   if (auto made = wal::make_durable_folder(files, path); !made) {
     return std::unexpected(describe_folder_error(path, made.error()));
   }
@@ -331,7 +337,7 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
     return std::unexpected(*std::move(refused));
   }
   bool has_join_marker = names && std::ranges::find(*names, kJoinMarkerFile) != names->end();
-  if (pending_wipe == PendingWipe::perform && names &&
+  if (policy.pending_wipe == PendingWipe::perform && names &&
       std::ranges::find(*names, kWipeMarkerFile) != names->end()) {
     has_join_marker = true;
     spdlog::warn(
@@ -363,7 +369,8 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
     spdlog::warn("{}", *loopback_warning);
   }
   if (folder.recovered.log.last.is_none()) {
-    if (auto done = set_states_of_lost_log_aside(files, path, state); !done) {
+    const LostLog action = has_join_marker ? LostLog::set_state_aside : policy.lost_log;
+    if (auto done = handle_lost_log(files, path, state, action); !done) {
       return std::unexpected(done.error());
     }
   }

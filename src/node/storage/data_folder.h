@@ -46,15 +46,28 @@ enum class PendingWipe : std::uint8_t {
   postpone,  // Opens the data as it is, and leaves the marker in place.
 };
 
+// What open_data_folder() does if the log has no entries, but the folder shows that it once had a log with
+// entries (see check_for_lost_log()).
+enum class LostLog : std::uint8_t {
+  set_state_aside,  // Renames the old state, so that the node can start with an empty state.
+  refuse,           // Returns an error, and leaves the old state in place.
+};
+
+struct OpenPolicy {
+  PendingWipe pending_wipe = PendingWipe::perform;
+  // `refuse` does not apply to a folder that was wiped after a rollback, because that node never bootstraps.
+  LostLog lost_log = LostLog::set_state_aside;
+};
+
 // Opens the data folder at `path`, and creates it if it is missing. The error is a message for the operator
 // that explains why the node cannot start. node/storage/data_folder_checks.h has the checks for a folder of
 // the wrong node.
 //
-// A state that belongs to a lost log or to another cluster is moved aside and never used (rule 2). This
-// function fills in `state.path` itself.
+// A state that belongs to a lost log or to another cluster is never used (rule 2). It is moved aside, unless
+// `policy` asks for an error instead. This function fills in `state.path` itself.
 [[nodiscard]] std::expected<DataFolder, std::string> open_data_folder(
     wal::FileSystem& files, const std::string& path, wal::Options log_options, chat::StateOptions state,
-    const StartupIdentity& identity, PendingWipe pending_wipe = PendingWipe::perform);
+    const StartupIdentity& identity, OpenPolicy policy = {});
 
 // Records that this node was removed from its cluster. From then on, open_data_folder() fails with a message
 // that says so.

@@ -47,6 +47,13 @@ struct FolderOwner {
 // creates no files.
 [[nodiscard]] bool is_log_missing(wal::FileSystem& files, const std::string& path);
 
+// Returns an error message if the file names show that the folder at `path` has lost its log. Call this only
+// if the log is missing or has no entries. The evidence is a state file, or a state that was set aside after
+// an earlier loss. This function opens no files, so a caller that knows a state to be empty should leave its
+// name out.
+[[nodiscard]] std::optional<std::string> check_for_lost_log(const std::string& path,
+                                                            const std::vector<std::string>& names);
+
 // Turns a disk error from opening the data folder at `path` into a message for the operator.
 [[nodiscard]] std::string describe_folder_error(const std::string& path, const wal::DiskError& error);
 
