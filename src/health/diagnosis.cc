@@ -29,22 +29,32 @@ CheckResult make_finding(Health health, std::string description, std::string rem
 }
 
 // Returns the remedy for a cluster that accepts no writes. It suggests `--recover-alone` only if no majority
-// of the voters responds, because that command would split a cluster that is still running.
+// of the voters is running with this cluster's data, because that command would split a working cluster.
 std::string remedy_for_no_writes(const std::vector<NodeObservation>& nodes) {
-  const auto is_running = [](const NodeObservation& node) {
-    return node.report ? !node.report->is_in_other_cluster : node.is_in_contact;
+  const auto lacks_data = [](const NodeObservation& node) {
+    return node.report && (node.report->is_in_other_cluster || node.report->has_no_cluster);
+  };
+  const auto is_running = [&](const NodeObservation& node) {
+    return node.report ? !lacks_data(node) : node.is_in_contact;
   };
   if (std::ranges::any_of(nodes, [&](const NodeObservation& node) {
         return is_running(node) && node.report && node.report->is_writable;
       })) {
     return "other nodes accept writes; check this node's log and its connection to their peer ports";
   }
+  const auto voters = std::ranges::count_if(nodes, &NodeObservation::is_voter);
   const auto running_voters = std::ranges::count_if(
       nodes, [&](const NodeObservation& node) { return node.is_voter && is_running(node); });
-  return 2 * running_voters > std::ranges::count_if(nodes, &NodeObservation::is_voter)
-             ? "a majority is running; see the findings below, and the nodes' logs"
-             : "start the missing nodes; if a majority is permanently lost, see --recover-alone in the "
-               "manual";
+  if (2 * running_voters > voters) {
+    return "a majority is running; see the findings below, and the nodes' logs";
+  }
+  const auto voters_without_data = std::ranges::count_if(
+      nodes, [&](const NodeObservation& node) { return node.is_voter && lacks_data(node); });
+  if (2 * voters_without_data >= voters) {
+    return "too many voters are running without this cluster's data, and they cannot rejoin without a "
+           "majority; check their data disks; if their data is lost, see --recover-alone in the manual";
+  }
+  return "start the missing nodes; if a majority is permanently lost, see --recover-alone in the manual";
 }
 
 Finding check_majority(const std::vector<NodeObservation>& nodes, bool is_writable,

@@ -16,6 +16,8 @@ struct NodeReport {
   bool is_ready = true;               // /readyz returns 200. A ready node may still list a problem.
   bool is_writable = true;
   bool is_in_other_cluster = false;  // The node belongs to another cluster than the local node.
+  // The node is running, but belongs to no cluster, for example because it has lost its data. It cannot vote.
+  bool has_no_cluster = false;
   std::uint64_t applied_index = 0;
   std::optional<double> uptime_s;
   bool is_disk_full = false;

@@ -89,7 +89,7 @@ ProbedMember probe_member(const raft::Member& member, const StoredState& stored,
   const auto client = base::parse_address(client_address);
   const std::string metrics =
       client && (peer->is_loopback() || !client->is_loopback()) ? fetch_metrics(*client) : "";
-  if (!base::find_metric(metrics, "parley_term")) {
+  if (!base::has_labelled_metric(metrics, "parley_cluster_info")) {
     probed.state = peer_port_responds(*peer) ? MemberState::unidentified : MemberState::unreachable;
   } else if (base::find_metric_label(metrics, "parley_cluster_info") != stored.cluster_id) {
     probed.state = MemberState::other_cluster;

@@ -130,6 +130,12 @@ bool MembershipRecorder::log_reason_for_waiting() const {
   }
   spdlog::info("{} contains no data, but {} shows that this machine belongs to a cluster. {}",
                options_.data_folder, found_path_, kHowToStartOver);
+  if (!guard_.rejoin.empty()) {
+    spdlog::info(
+        "check that the data disk is mounted. If the data is lost, this node normally rejoins and copies the "
+        "data by itself, provided that the cluster has a majority without it. If the cluster has lost its "
+        "majority for good, run --recover-alone on a node that still has its data");
+  }
   return true;
 }
 

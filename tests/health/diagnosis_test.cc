@@ -66,7 +66,7 @@ TEST(Diagnosis, NamesTheNewestVersionDuringAnUpgrade) {
   EXPECT_EQ(versions.remedy, "upgrade the other nodes to 0.10.20280101000000+gabcdef0, one at a time");
 }
 
-TEST(Diagnosis, MentionsRecoveryOnlyIfMostVotersAreSilent) {
+TEST(Diagnosis, MentionsRecoveryOnlyIfNoMajorityRunsWithTheClustersData) {
   const auto mentions_recovery = [](const std::optional<NodeReport>& second) {
     return diagnose({{.id = 1, .report = NodeReport{.is_writable = false}},
                      {.id = 2, .report = second},
@@ -77,8 +77,23 @@ TEST(Diagnosis, MentionsRecoveryOnlyIfMostVotersAreSilent) {
   };
   EXPECT_TRUE(mentions_recovery(std::nullopt));
   EXPECT_TRUE(mentions_recovery(NodeReport{.is_in_other_cluster = true}));
+  EXPECT_TRUE(mentions_recovery(NodeReport{.is_writable = false, .has_no_cluster = true}));
   EXPECT_FALSE(mentions_recovery(NodeReport{.is_writable = true}));
   EXPECT_FALSE(mentions_recovery(NodeReport{.is_writable = false}));
+}
+
+TEST(Diagnosis, SuggestsStartingNodesOnlyIfThatCanRestoreTheMajority) {
+  const auto remedy = [](const std::optional<NodeReport>& third) {
+    return diagnose({{.id = 1, .report = NodeReport{.is_writable = false}},
+                     {.id = 2, .report = NodeReport{.is_writable = false, .has_no_cluster = true}},
+                     {.id = 3, .report = third}},
+                    false)
+        .front()
+        .remedy;
+  };
+  EXPECT_TRUE(remedy(std::nullopt).starts_with("start the missing nodes"));
+  EXPECT_TRUE(remedy(NodeReport{.is_writable = false, .has_no_cluster = true})
+                  .contains("without this cluster's data"));
 }
 
 }  // namespace

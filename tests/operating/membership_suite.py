@@ -4,9 +4,13 @@ import json
 import shutil
 import ssl
 import subprocess
+import threading
 import time
 import unittest
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from fixtures import BUILD, TIMEOUT_S, Cluster, ProgramTest, free_port, inbox, register, send, wait_until
@@ -37,6 +41,35 @@ class Machines(Cluster):
 
     def wait_until_ready(self, *nodes: int) -> None:
         wait_until(lambda: all(self.is_ready(node) for node in nodes), f"nodes {nodes} are ready", 60)
+
+
+@contextmanager
+def serve_metrics_of_old_release(port: int) -> Iterator[None]:
+    """Imitates a healthy node of release 0.1.2, which does not have the metric parley_cluster_info."""
+    class Handler(BaseHTTPRequestHandler):
+        def handle(self) -> None:
+            if self.rfile.peek(1).startswith(b"\x16"):  # A node without TLS answers a TLS handshake with an error.
+                self.wfile.write(b"HTTP/1.1 400 Bad Request\r\n\r\n")
+                self.rfile.read()
+            else:
+                super().handle()
+
+        def do_GET(self) -> None:
+            body = b'parley_build_info{version="0.1.2"} 1\nparley_term 1\nparley_writable 1\n'
+            self.send_response(200)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+        def log_message(self, *_: object) -> None:
+            pass
+
+    with ThreadingHTTPServer(("127.0.0.1", port), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.05,)).start()
+        try:
+            yield
+        finally:
+            server.shutdown()
 
 
 class Membership(ProgramTest):
@@ -148,12 +181,15 @@ class Membership(ProgramTest):
             seen.add(self.status(machines, 1)["clusterId"])
         self.assertEqual(len(seen), 3)
 
-    def assert_refuses_to_start(self, machines: Machines, message: str, *flags: str) -> None:
-        """Checks that node 1 prints `message`, exits with code 1, and creates or renames nothing in its data folder."""
-        files_before = sorted(machines.data_folder(1).rglob("*"))
+    def assert_exits_with_error(self, machines: Machines, message: str, *flags: str) -> None:
         machines.launch(1, *flags)
         machines.wait_for_log(1, message)
         self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 1)
+
+    def assert_refuses_to_start(self, machines: Machines, message: str, *flags: str) -> None:
+        """Checks that node 1 prints `message`, exits with code 1, and creates or renames nothing in its data folder."""
+        files_before = sorted(machines.data_folder(1).rglob("*"))
+        self.assert_exits_with_error(machines, message, *flags)
         self.assertEqual(sorted(machines.data_folder(1).rglob("*")), files_before)
 
     def test_single_server_is_restored_after_its_log_disk_was_replaced(self) -> None:
@@ -208,9 +244,7 @@ class Membership(ProgramTest):
         machines.launch(1, f"--join=127.0.0.1:{free_port()}")
         machines.wait_for_log(1, "listening:")
         machines.stop()
-        machines.launch(1)
-        machines.wait_for_log(1, "lost its log earlier")
-        self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 1)
+        self.assert_exits_with_error(machines, "lost its log earlier")
 
         machines.launch(1, "--bootstrap")
         machines.wait_until_ready(1)
@@ -219,6 +253,60 @@ class Membership(ProgramTest):
         machines.stop()
         machines.launch(1)
         machines.wait_until_ready(1)
+
+    def test_log_without_entries_does_not_replace_the_chat_and_old_log_can_be_put_back(self) -> None:
+        machines = self.machines(1, "flags")
+        token = register(machines)
+        send(machines, token, ["kept"])
+        machines.kill_node(1)
+        data = machines.data_folder(1)
+        old_log = (data / "log").rename(machines.folder / "old-log")
+
+        # An unsuccessful attempt to join creates a log without entries, and renames the old state.
+        machines.launch(1, f"--join=127.0.0.1:{free_port()}")
+        machines.wait_for_log(1, "listening:")
+        machines.stop()
+        # These are steps 2 and 3 of "Starting without the log" in the manual. Step 1 comes later.
+        for suffix in ("", "-wal", "-shm", "-sums"):
+            (data / f"state.db{suffix}").unlink(missing_ok=True)
+        for file in list(data.glob("*.of-lost-log-0*")):
+            file.rename(data / file.name.replace(".of-lost-log-0", ""))
+
+        self.assert_exits_with_error(machines, "but its log is missing or empty")
+        self.assert_exits_with_error(machines, "but its log is missing or empty", "--recover-alone")
+        self.assertEqual(list(data.glob("*.of-lost-log-*")), [])
+
+        shutil.rmtree(data / "log")
+        old_log.rename(data / "log")
+        machines.launch(1)
+        machines.wait_until_ready(1)
+        self.assertEqual(inbox(machines, token), ["kept"])
+        # The node would also have the message if it had rejected the state and rebuilt it from the log.
+        self.assertNotIn("renaming it", machines.log_file(1).read_text())
+
+    def test_doctor_and_log_point_to_recovery_if_the_only_voter_has_lost_its_data(self) -> None:
+        machines = self.machines(2, "config")
+        self.add_others(machines)
+        machines.stop()
+        shutil.rmtree(machines.data_folder(1))
+        machines.launch(1)
+        machines.launch(2)
+        machines.wait_for_log(1, "--recover-alone")
+        machines.wait_for_log(2, "ready:")
+        self.assertIn("too many voters are running without this cluster's data",
+                      self.parley("cluster", "doctor", "--data", machines.data_folder(2), code=1))
+
+    def test_members_whose_metrics_lack_a_cluster_id_still_count_as_running(self) -> None:
+        machines = self.machines(3, "config")
+        self.add_others(machines)
+        wait_until(lambda: all(each.get("clientAddr") for each in self.status(machines, 1)["nodes"]), "all addresses are known")
+        machines.stop()
+        for port in (machines.client[2], machines.peer[2], machines.client[3], machines.peer[3]):
+            self.enterContext(serve_metrics_of_old_release(port))
+        self.assert_exits_with_error(machines, "enough nodes respond to form a majority", "--recover-alone")
+        machines.launch(1)
+        machines.wait_for_log(1, "ready:")
+        self.assertIn("other nodes accept writes", self.parley("cluster", "doctor", "--data", machines.data_folder(1), code=1))
 
     def test_reset_starts_a_new_cluster_only_once_every_member_is_empty(self) -> None:
         machines = self.machines(2, "config")

@@ -37,4 +37,8 @@ std::string find_metric_label(std::string_view text, std::string_view name) {
   return std::string(value.substr(0, value.find('"')));
 }
 
+bool has_labelled_metric(std::string_view text, std::string_view name) {
+  return !after_metric_name(text, name, '{').empty();
+}
+
 }  // namespace parley::base

@@ -13,4 +13,7 @@ namespace parley::base {
 // Returns the value of the first label of the metric `name`, or an empty string if the metric is missing.
 [[nodiscard]] std::string find_metric_label(std::string_view text, std::string_view name);
 
+// Returns true if the metric `name` is present with labels, even if their values are empty.
+[[nodiscard]] bool has_labelled_metric(std::string_view text, std::string_view name);
+
 }  // namespace parley::base
