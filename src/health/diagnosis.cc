@@ -307,8 +307,9 @@ std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is
 }
 
 Finding diagnose_non_member(const std::string& trouble) {
-  std::string description = "the node on this machine is not a member of a cluster yet";
-  if (!description.ends_with(trouble)) {
+  const std::string not_a_member = "is not a member of a cluster yet";
+  std::string description = "the node on this machine " + not_a_member;
+  if (!trouble.empty() && !trouble.ends_with(not_a_member)) {
     description += ": " + trouble;
   }
   return {"majority", Health::wrong, std::move(description),

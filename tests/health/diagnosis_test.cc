@@ -82,6 +82,13 @@ TEST(Diagnosis, MentionsRecoveryOnlyIfNoMajorityRunsWithTheClustersData) {
   EXPECT_FALSE(mentions_recovery(NodeReport{.is_writable = false}));
 }
 
+TEST(Diagnosis, SaysOnlyOnceThatNodeIsNotAMember) {
+  EXPECT_EQ(diagnose_non_member("this node is not a member of a cluster yet").description,
+            "the node on this machine is not a member of a cluster yet");
+  EXPECT_EQ(diagnose_non_member("waiting for node 3").description,
+            "the node on this machine is not a member of a cluster yet: waiting for node 3");
+}
+
 TEST(Diagnosis, SuggestsStartingNodesOnlyIfThatCanRestoreTheMajority) {
   const auto remedy = [](const std::optional<NodeReport>& third) {
     return diagnose({{.id = 1, .report = NodeReport{.is_writable = false}},
