@@ -13,6 +13,10 @@
 namespace parley::parleyd {
 namespace {
 
+constexpr const char* kRejoinAdvice =
+    "Check that the data disk is mounted. If the data is lost, this node rejoins and copies the data by "
+    "itself, provided that the other voters form a majority. If the majority is gone for good, run "
+    "--recover-alone on a node that still has its data. ";
 constexpr const char* kHowToStartOver =
     "To start a new, empty chat here instead, run parleyd once with --bootstrap, or delete that file";
 
@@ -128,14 +132,9 @@ bool MembershipRecorder::log_reason_for_waiting() const {
   } else {
     return false;
   }
-  spdlog::info("{} contains no data, but {} shows that this machine belongs to a cluster. {}",
-               options_.data_folder, found_path_, kHowToStartOver);
-  if (!guard_.rejoin.empty()) {
-    spdlog::info(
-        "check that the data disk is mounted. If the data is lost, this node normally rejoins and copies the "
-        "data by itself, provided that the cluster has a majority without it. If the cluster has lost its "
-        "majority for good, run --recover-alone on a node that still has its data");
-  }
+  spdlog::info("{} contains no data, but {} shows that this machine belongs to a cluster. {}{}",
+               options_.data_folder, found_path_, guard_.rejoin.empty() ? "" : kRejoinAdvice,
+               kHowToStartOver);
   return true;
 }
 

@@ -292,6 +292,7 @@ class Membership(ProgramTest):
         machines.launch(1)
         machines.launch(2)
         machines.wait_for_log(1, "--recover-alone")
+        machines.wait_for_log(2, "--recover-alone")
         machines.wait_for_log(2, "ready:")
         self.assertIn("too many voters are running without this cluster's data",
                       self.parley("cluster", "doctor", "--data", machines.data_folder(2), code=1))

@@ -71,10 +71,12 @@ std::expected<void, std::string> PeerAdmission::check_member(const Hello& hello)
     const bool is_known = std::ranges::find(all, peer.id, &raft::Member::id) != all.end();
     return std::unexpected(
         is_known
-            ? fmt::format("node {0} has no data, but the cluster already has a node {0}; the new node "
-                          "replaces the old one after that has been unreachable for a few seconds (if the "
-                          "address has changed, run `parley cluster replace {0}`)",
-                          peer.id.value())
+            ? fmt::format(
+                  "node {0} has no data, but the cluster already has a node {0}. If the other voters form a "
+                  "majority, they replace the old node {0} once it has been unreachable for a few seconds "
+                  "(if its address has changed, run `parley cluster replace {0}`). If they cannot form a "
+                  "majority, check the data disk of node {0}, or see --recover-alone in the manual",
+                  peer.id.value())
             : fmt::format("node {} must wait until the leader has added it", peer.id.value()));
   }
   return std::unexpected(

@@ -119,9 +119,10 @@ std::optional<std::string> check_for_lost_log(const std::string& path,
   // An unsuccessful attempt to join leaves a log without entries, and the old state under another name.
   if (std::ranges::any_of(names, [](const std::string& name) { return name.contains(kLostLogSuffix); })) {
     return fmt::format(
-        "{} lost its log earlier, and its current log is empty. If you still have the old log, see "
-        "\"Starting without the log\" in the manual. {}",
-        path, kAdvice);
+        "{} lost its log earlier, and its current log is empty. The old state is in the files with {} in "
+        "their names. If you still have the old log, see \"Starting without the log\" on the manual's page "
+        "about the data folder. {}",
+        path, kLostLogSuffix, kAdvice);
   }
   return std::nullopt;
 }
