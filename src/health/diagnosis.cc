@@ -51,8 +51,9 @@ std::string remedy_for_no_writes(const std::vector<NodeObservation>& nodes) {
   const auto voters_without_data = std::ranges::count_if(
       nodes, [&](const NodeObservation& node) { return node.is_voter && lacks_data(node); });
   if (2 * voters_without_data >= voters) {
-    return "too many voters are running without this cluster's data, and they cannot rejoin without a "
-           "majority; check their data disks; if their data is lost, see --recover-alone in the manual";
+    return "at least half of the voters are running without this cluster's data, so no majority is left to "
+           "let them rejoin; check their data disks; if their data is lost, see --recover-alone in the "
+           "manual";
   }
   return "start the missing nodes; if a majority is permanently lost, see --recover-alone in the manual";
 }

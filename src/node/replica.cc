@@ -99,7 +99,7 @@ std::expected<std::unique_ptr<Replica>, std::string> Replica::open(ReplicaOption
   options.log.seed = random_seed();
   std::ranges::sort(options.cluster_list, {}, &ListedNode::id);
   const BootstrapGuard& guard = options.bootstrap_guard;
-  const LostLog lost_log = guard.refuses_after_lost_log ? LostLog::refuse : LostLog::set_state_aside;
+  const LostLog lost_log = guard.refuses_to_start_after_lost_log ? LostLog::refuse : LostLog::set_state_aside;
   auto folder = open_data_folder(files, options.data_folder, options.log,
                                  {.path = {},
                                   .vfs = options.sqlite_vfs,

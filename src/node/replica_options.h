@@ -60,7 +60,7 @@ struct BootstrapGuard {
   // rollback (DataFolder::must_join) ignores this field.
   std::string refusal{};
   // If true, the node does not start if its data folder has lost its log (LostLog::refuse).
-  bool refuses_after_lost_log = false;
+  bool refuses_to_start_after_lost_log = false;
 };
 
 struct ReplicaOptions {

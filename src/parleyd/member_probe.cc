@@ -90,7 +90,8 @@ ProbedMember probe_member(const raft::Member& member, const StoredState& stored,
   const std::string metrics =
       client && (peer->is_loopback() || !client->is_loopback()) ? fetch_metrics(*client) : "";
   if (!base::has_labelled_metric(metrics, "parley_cluster_info")) {
-    probed.state = peer_port_responds(*peer) ? MemberState::unidentified : MemberState::unreachable;
+    const bool responds = base::find_metric(metrics, "parley_term") || peer_port_responds(*peer);
+    probed.state = responds ? MemberState::unidentified : MemberState::unreachable;
   } else if (base::find_metric_label(metrics, "parley_cluster_info") != stored.cluster_id) {
     probed.state = MemberState::other_cluster;
   } else {

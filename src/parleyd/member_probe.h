@@ -17,8 +17,8 @@ namespace parley::parleyd {
 enum class MemberState : std::uint8_t {
   unreachable,    // The member does not respond, or its address is unknown.
   other_cluster,  // The node at the member's address has been wiped or belongs to another cluster.
-  // The peer port responds, but the member's cluster is unknown. For example, a firewall blocks the client
-  // port, or the member runs a release before 0.1.3, whose metrics lack the cluster id.
+  // The member responds, but its cluster is unknown. For example, a firewall blocks the client port, or the
+  // member runs a release before 0.1.3, whose metrics lack the cluster id.
   unidentified,
   running,
 };

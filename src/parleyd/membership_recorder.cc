@@ -17,8 +17,14 @@ constexpr const char* kRejoinAdvice =
     "Check that the data disk is mounted. If the data is lost, this node rejoins and copies the data by "
     "itself, provided that the other voters form a majority. If the majority is gone for good, run "
     "--recover-alone on a node that still has its data. ";
-constexpr const char* kHowToStartOver =
-    "To start a new, empty chat here instead, run parleyd once with --bootstrap, or delete that file";
+
+std::string describe_how_to_start_over(const std::string& record_path) {
+  return "To start a new, empty chat here instead, run parleyd once with --bootstrap, or delete " +
+         record_path;
+}
+
+// When `parley cluster join-tls` enrolls a machine, it records a member's address without a node id.
+bool is_enrollment_entry(const base::RecordedNode& node) { return node.id.is_none(); }
 
 bool record_exists(const std::string& path) {
   std::error_code error;
@@ -88,8 +94,7 @@ MembershipRecorder::MembershipRecorder(const Options& options) : options_(option
 void MembershipRecorder::derive_guard() {
   base::MembershipRecord others = record_;
   std::erase_if(others, [this](const base::RecordedNode& node) { return node.id == options_.id; });
-  const bool is_enrolled_only =
-      std::ranges::any_of(others, [](const base::RecordedNode& node) { return node.id.is_none(); });
+  const bool is_enrolled_only = std::ranges::any_of(others, is_enrollment_entry);
   // With --reset or --cluster, the operator allows a new cluster to be bootstrapped, but only if the old one
   // no longer exists. Bootstrap already requires the nodes in --cluster to have no data. Require the same of
   // the former members that --cluster does not list.
@@ -119,7 +124,7 @@ std::string MembershipRecorder::format_refusal(const std::string& evidence) cons
   return fmt::format(
       "{} contains no data, but {}. Check that the data disk is mounted and that --data is correct, or stop "
       "the service and restore a backup with --restore. {}",
-      options_.data_folder, evidence, kHowToStartOver);
+      options_.data_folder, evidence, describe_how_to_start_over(found_path_));
 }
 
 bool MembershipRecorder::log_reason_for_waiting() const {
@@ -132,9 +137,11 @@ bool MembershipRecorder::log_reason_for_waiting() const {
   } else {
     return false;
   }
+  // A machine that was only enrolled has never had data, so it needs no advice about lost data.
+  const bool is_rejoining = !guard_.rejoin.empty() && std::ranges::none_of(record_, is_enrollment_entry);
   spdlog::info("{} contains no data, but {} shows that this machine belongs to a cluster. {}{}",
-               options_.data_folder, found_path_, guard_.rejoin.empty() ? "" : kRejoinAdvice,
-               kHowToStartOver);
+               options_.data_folder, found_path_, is_rejoining ? kRejoinAdvice : "",
+               describe_how_to_start_over(found_path_));
   return true;
 }
 

@@ -21,15 +21,17 @@ bool would_bootstrap_by_default(const Options& options, const node::BootstrapGua
 std::expected<node::BootstrapGuard, std::string> check_for_missing_data(wal::FileSystem& files,
                                                                         const Options& options,
                                                                         node::BootstrapGuard guard) {
-  guard.refuses_after_lost_log = would_bootstrap_by_default(options, guard);
+  guard.refuses_to_start_after_lost_log = would_bootstrap_by_default(options, guard);
   const std::string& folder = options.data_folder;
   const auto names = files.list(folder);
   // The replica handles these cases when it opens the folder: a folder that cannot be read, a folder that is
-  // marked as removed, wiped or partly restored, and a log that exists but may have no entries.
+  // marked as removed, wiped or partly restored, and a folder with log files, because only opening those
+  // files shows whether they contain entries.
   if (!names || std::ranges::any_of(*names, is_marker) || !node::is_log_missing(files, folder)) {
     return guard;
   }
-  if (auto refused = guard.refuses_after_lost_log ? node::check_for_lost_log(folder, *names) : std::nullopt) {
+  if (auto refused =
+          guard.refuses_to_start_after_lost_log ? node::check_for_lost_log(folder, *names) : std::nullopt) {
     return std::unexpected(*std::move(refused));
   }
   if (!guard.refusal.empty()) {

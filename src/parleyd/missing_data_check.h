@@ -13,7 +13,7 @@
 namespace parley::parleyd {
 
 // Returns an error if the node must not start. Otherwise returns the BootstrapGuard for the replica.
-// That is the MembershipRecorder's `guard`, with `refuses_after_lost_log` filled in.
+// That is the MembershipRecorder's `guard`, with `refuses_to_start_after_lost_log` filled in.
 //
 // Call this before the replica opens the data folder. The replica enforces the guard too, but by then it has
 // created a log, and --restore refuses a folder that has a log.

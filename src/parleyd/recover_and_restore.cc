@@ -61,7 +61,7 @@ std::string describe_probed(const ProbedMember& other, std::uint64_t applied_her
     case MemberState::other_cluster:
       return at + " no longer has this cluster's data";
     case MemberState::unidentified:
-      return at + " responds on its peer port";
+      return at + " responds, but did not report its cluster id";
     case MemberState::running:
       break;
   }

@@ -85,11 +85,14 @@ class Membership(ProgramTest):
         machines.wait_until_ready(1)
         return machines
 
+    def enroll(self, machines: Machines, node: int) -> None:
+        code = self.parley("cluster", "code", machines.folder / "tls1")
+        self.parley("cluster", "join-tls", machines.folder / f"tls{node}", f"127.0.0.1:{machines.peer[1]}", code)
+
     def add_others(self, machines: Machines) -> None:
         for node in machines.ids[1:]:
             if machines.tls:
-                code = self.parley("cluster", "code", machines.folder / "tls1")
-                self.parley("cluster", "join-tls", machines.folder / f"tls{node}", f"127.0.0.1:{machines.peer[1]}", code)
+                self.enroll(machines, node)
             machines.launch(node)
         machines.wait_until_ready(*machines.ids)
         if len(machines.ids) > 2:
@@ -132,6 +135,15 @@ class Membership(ProgramTest):
         self.assert_no_warning(machines)
         self.assertIn("voters: 1 of 2 nodes, and the chat needs every working voter",
                       self.parley("cluster", "status", "--data", machines.data_folder(1)))
+
+    def test_enrolled_machine_that_waits_for_its_cluster_gets_no_advice_about_lost_data(self) -> None:
+        machines = self.machines(2, "tls")
+        machines.joins.clear()
+        self.enroll(machines, 2)
+        machines.stop()
+        machines.launch(2)
+        machines.wait_for_log(2, "--bootstrap")
+        self.assertNotIn("data disk", machines.log_file(2).read_text())
 
     def test_removing_the_leader_through_another_node_reports_success(self) -> None:
         # The old leader's connection closes at about the time of its response, so the test tries several times.
@@ -266,7 +278,8 @@ class Membership(ProgramTest):
         machines.launch(1, f"--join=127.0.0.1:{free_port()}")
         machines.wait_for_log(1, "listening:")
         machines.stop()
-        # These are steps 2 and 3 of "Starting without the log" in the manual. Step 1 comes later.
+        # These are steps 2 and 3 of "Starting without the log" in the manual. Step 1, which puts the old log back,
+        # is postponed in order to check that the node refuses to start without it.
         for suffix in ("", "-wal", "-shm", "-sums"):
             (data / f"state.db{suffix}").unlink(missing_ok=True)
         for file in list(data.glob("*.of-lost-log-0*")):
@@ -294,7 +307,7 @@ class Membership(ProgramTest):
         machines.wait_for_log(1, "--recover-alone")
         machines.wait_for_log(2, "--recover-alone")
         machines.wait_for_log(2, "ready:")
-        self.assertIn("too many voters are running without this cluster's data",
+        self.assertIn("at least half of the voters are running without this cluster's data",
                       self.parley("cluster", "doctor", "--data", machines.data_folder(2), code=1))
 
     def test_members_whose_metrics_lack_a_cluster_id_still_count_as_running(self) -> None:
@@ -302,7 +315,7 @@ class Membership(ProgramTest):
         self.add_others(machines)
         wait_until(lambda: all(each.get("clientAddr") for each in self.status(machines, 1)["nodes"]), "all addresses are known")
         machines.stop()
-        for port in (machines.client[2], machines.peer[2], machines.client[3], machines.peer[3]):
+        for port in (machines.client[2], machines.client[3]):
             self.enterContext(serve_metrics_of_old_release(port))
         self.assert_exits_with_error(machines, "enough nodes respond to form a majority", "--recover-alone")
         machines.launch(1)

@@ -48,7 +48,7 @@ class Safeguards(ProgramTest):
         cluster.client[1] = free_port()
         cluster.launch(1)
         wait_until(lambda: "NO_NODE" not in self.shell("parley --json cluster status --data n1 && echo || echo NO_NODE"), "node 1 runs")
-        self.assertIn("responds on its peer port", self.shell(recover, code=1))
+        self.assertIn("responds, but did not report its cluster id", self.shell(recover, code=1))
         cluster.stop_node(1)
         output = self.shell(recover)
         self.assertRegex(output, r"(?s)Node 1 .* does not respond.*Node 2 .* does not respond.* are lost.*is now a single-node cluster")

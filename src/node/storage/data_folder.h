@@ -55,7 +55,8 @@ enum class LostLog : std::uint8_t {
 
 struct OpenPolicy {
   PendingWipe pending_wipe = PendingWipe::perform;
-  // `refuse` does not apply to a folder that was wiped after a rollback, because that node never bootstraps.
+  // `refuse` prevents a node from starting a new cluster by accident. It is ignored for a folder that was
+  // wiped after a rollback, because such a node can only rejoin its cluster.
   LostLog lost_log = LostLog::set_state_aside;
 };
 

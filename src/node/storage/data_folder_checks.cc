@@ -106,20 +106,21 @@ bool is_log_missing(wal::FileSystem& files, const std::string& path) {
 std::optional<std::string> check_for_lost_log(const std::string& path,
                                               const std::vector<std::string>& names) {
   constexpr const char* kAdvice =
-      "If this node belongs to a cluster, start it with its --id and --join. If that cluster has lost its "
-      "majority for good, first run --recover-alone on a node that still has its log. If a single server's "
+      "If this node belongs to a cluster that has a majority, start it with its --id and --join. If that "
+      "majority is gone for good, run --recover-alone on a node that still has its log. If a single server's "
       "log is lost, stop the service, run parleyd with --set-aside, and restore a backup with --restore. To "
       "start a new, empty chat here instead, run parleyd once with --bootstrap";
   if (std::ranges::any_of(names, is_state_file)) {
     return fmt::format(
         "{0} contains the state of a chat, but its log is missing or empty; the state was left in place. If "
-        "{0}/log was moved or is on another disk, put it back or mount that disk. {1}",
+        "{0}/log was moved or is on another disk, replace that folder with the old log, or mount that disk. "
+        "{1}",
         path, kAdvice);
   }
   // An unsuccessful attempt to join leaves a log without entries, and the old state under another name.
   if (std::ranges::any_of(names, [](const std::string& name) { return name.contains(kLostLogSuffix); })) {
     return fmt::format(
-        "{} lost its log earlier, and its current log is empty. The old state is in the files with {} in "
+        "{} lost its log earlier, and its current log is empty. The old state is in the files with \"{}\" in "
         "their names. If you still have the old log, see \"Starting without the log\" on the manual's page "
         "about the data folder. {}",
         path, kLostLogSuffix, kAdvice);

@@ -49,8 +49,7 @@ struct FolderOwner {
 
 // Returns an error message if the file names show that the folder at `path` has lost its log. Call this only
 // if the log is missing or has no entries. The evidence is a state file, or a state that was set aside after
-// an earlier loss. This function opens no files, so a caller that knows a state to be empty should leave its
-// name out.
+// an earlier loss. This function checks only the names, so omit state files that are known to be empty.
 [[nodiscard]] std::optional<std::string> check_for_lost_log(const std::string& path,
                                                             const std::vector<std::string>& names);
 
