@@ -66,11 +66,15 @@ test_simulator_seeds() { build/release/parley_sim --processes "$CPU_COUNT" --see
 build_asan_tests() { build_targets asan tests_unit "${asan_suites[@]}"; }
 test_asan_suites() { run_ctest_without_long_cases asan -R "$(any_of "${asan_suites[@]}")"; }
 
+# run_playwright NAME [ARGUMENT…]: runs tests in web/e2e, and saves the screenshots and logs of failed tests in
+# build/web/e2e/NAME. Each stage needs its own folder, because Playwright empties the folder when it starts.
+run_playwright() { npm_run e2e "${@:2}" --output "$PWD/build/web/e2e/$1"; }
+
 # These three functions together run each test in web/e2e once, in Chromium against real clusters. The last one also
 # runs the tests of single views, which use a scripted model instead of a cluster.
-test_core_browser_spec() { npm_run e2e "$core_browser_spec" --grep-invert @long; }
-test_other_browser_specs() { npm_run e2e --grep-invert "@long|$core_browser_spec"; }
-test_views_and_long_browser_specs() { npm_run test:look && npm_run e2e --grep @long; }
+test_core_browser_spec() { run_playwright journey "$core_browser_spec" --grep-invert @long; }
+test_other_browser_specs() { run_playwright other --grep-invert "@long|$core_browser_spec"; }
+test_views_and_long_browser_specs() { npm_run test:look && run_playwright long --grep @long; }
 
 # Runs one journey through the web app in WebKit, Safari's engine. It uses /usr/bin/python3, because another Python on
 # the PATH could not import Debian's Selenium package.
