@@ -232,7 +232,7 @@ class ParleyApp implements RunningApp {
       timelines: this.#helpers.timelines,
       onStatus: (status) => this.#saveNodes(status),
       onOwnName: (name) => this.#sessionManager.setName(name),
-      onSessionEnd: () => this.#sessionManager.end('Your session has ended. Please log in again.'),
+      onSessionEnd: () => this.#sessionManager.endRejectedSession(),
     });
   }
 

@@ -1,12 +1,17 @@
 // Logs in and out, and tracks the current session. All tabs of one browser share one session per web app
 // address. The token is valid at every node. It is stored in localStorage, and never appears in a URL
 // in readable form.
+//
+// A browser passes a write to localStorage on to the other tabs with a delay. So when one tab replaces the
+// session, a node may reject the old token of another tab before that tab sees the new token. That tab then
+// overwrites the new token. To repair this, it stores which token was rejected, and the tab that has replaced
+// that token stores the new one again.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
-import type { KeyValueStore } from '../browser/platform';
+import { readJson, type KeyValueStore } from '../browser/platform';
 import { done, toFailure } from '../common/outcomes';
 import type { Session } from '../contract/accounts';
 import type { Outcome } from '../contract/common';
@@ -21,6 +26,14 @@ interface StoredSession {
   readonly id: string;
 }
 
+// What localStorage holds instead of a `StoredSession` after a node has rejected the session.
+interface RejectedSession {
+  readonly rejectedTokenSuffix: string;
+}
+
+// Returns enough of a token to tell it from another one, but too little to log in with.
+const tokenSuffix = (token: string): string => token.slice(-8);
+
 export const accountIdOf = (session: Session): bigint | undefined =>
   session.kind === 'signed_in' ? session.id : undefined;
 
@@ -30,6 +43,7 @@ export class SessionManager {
   readonly #keyValue: KeyValueStore;
   readonly #caller: FailoverCaller;
   readonly #forget: (account: string, scope: 'read' | 'everything') => Promise<void>;
+  #replacedToken: string | undefined; // The token that this tab's latest login has replaced.
 
   constructor(
     keyValue: KeyValueStore,
@@ -43,8 +57,7 @@ export class SessionManager {
     this.#caller = caller;
     this.#forget = forget;
     caller.onSessionEnd = (token) => {
-      if (token !== undefined && token === caller.token)
-        this.end('Your session has ended. Please log in again.');
+      if (token === caller.token) this.endRejectedSession();
     };
     this.#stop = keyValue.onChange((name) => {
       if (name === kSessionKey) this.loadStoredSession();
@@ -58,8 +71,12 @@ export class SessionManager {
   // Switches to the session in localStorage. Called at startup, and when another tab logs in or out.
   loadStoredSession(): void {
     const stored = this.#stored();
+    const now = this.#current.peek();
+    const { token } = this.#caller;
     if (stored) this.#signIn(stored);
-    else if (this.#current.peek().kind !== 'signed_out') this.#signOut();
+    else if (now.kind === 'signed_in' && token !== undefined && this.#isReplacedSessionRejected())
+      this.begin(now, token);
+    else if (now.kind !== 'signed_out') this.#signOut();
   }
 
   // Records the current name of the account that is logged in. An admin can change that name.
@@ -73,16 +90,13 @@ export class SessionManager {
     this.#stop();
   }
 
-  // Ends the session of `token` in this browser. If another tab has logged in again meanwhile, switches to
-  // that session.
-  end(notice: string | undefined, token = this.#caller.token): void {
-    const stored = this.#stored();
-    if (stored && stored.token !== token) {
-      this.#signIn(stored);
-      return;
-    }
-    this.#keyValue.set(kSessionKey, null);
-    this.#signOut(notice);
+  // Ends the current session in this browser, because a node has rejected its token.
+  endRejectedSession(): void {
+    const { token } = this.#caller;
+    if (token === undefined) return;
+    this.#end('Your session has ended. Please log in again.', token, {
+      rejectedTokenSuffix: tokenSuffix(token),
+    });
   }
 
   async register(name: string, password: string, invitation: string): Promise<Outcome> {
@@ -132,7 +146,7 @@ export class SessionManager {
     const notice = outcome.ok
       ? undefined
       : "You're logged out in this browser, but the server didn't confirm it. The session will expire within 30 days.";
-    this.end(notice, token);
+    this.#end(notice, token);
     if (account !== undefined) await this.#forget(account, 'read');
     return outcome;
   }
@@ -158,7 +172,7 @@ export class SessionManager {
     } catch (error) {
       return toFailure(error);
     }
-    this.end('Your account has been deleted.', token);
+    this.#end('Your account has been deleted.', token);
     if (account !== undefined) await this.#forget(account, 'everything');
     return done;
   }
@@ -167,8 +181,27 @@ export class SessionManager {
   begin(account: Pick<Account, 'name' | 'id'> | undefined, token: string): void {
     if (!account) throw new Error('the response has no account');
     const stored: StoredSession = { token, name: account.name, id: account.id.toString() };
+    if (token !== this.#caller.token) this.#replacedToken = this.#caller.token;
     this.#keyValue.set(kSessionKey, JSON.stringify(stored));
     this.#signIn(stored);
+  }
+
+  // Ends the session of `token` in this browser. If another tab has logged in again meanwhile, switches to
+  // that session.
+  #end(notice: string | undefined, token: string | undefined, rejected?: RejectedSession): void {
+    const stored = this.#stored();
+    if (stored && stored.token !== token) {
+      this.#signIn(stored);
+      return;
+    }
+    this.#keyValue.set(kSessionKey, rejected ? JSON.stringify(rejected) : null);
+    this.#signOut(notice);
+  }
+
+  // Whether another tab has stored the rejection of a session that this tab has already replaced.
+  #isReplacedSessionRejected(): boolean {
+    const { rejectedTokenSuffix } = readJson<Partial<RejectedSession>>(this.#keyValue, kSessionKey, {});
+    return this.#replacedToken !== undefined && rejectedTokenSuffix === tokenSuffix(this.#replacedToken);
   }
 
   #signIn({ token, name, id }: StoredSession): void {
