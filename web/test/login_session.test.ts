@@ -45,7 +45,7 @@ class SlowTab {
   }
 }
 
-// Delivers the writes in order. As in Chromium, a tab ignores a write that its own pending write will overwrite.
+// Delivers the writes in order. As in Chromium, a tab ignores other tabs' writes while it has a pending write.
 function deliverWrites(): void {
   for (let write = pendingWrites.shift(); write; write = pendingWrites.shift()) {
     for (const tab of tabs) {
@@ -72,6 +72,14 @@ test('a new session survives if another tab finds the old one rejected before it
   deliverWrites();
   expect(tokens()).toEqual([kNewToken, kNewToken]);
   expect(tabs.map((tab) => tab.sessions.session.value.kind)).toEqual(['signed_in', 'signed_in']);
+});
+
+test('a tab that has received the new session from another tab also stores it again', () => {
+  tabs[1]!.storage.set('parley.session', JSON.stringify({ token: kNewToken, name: 'alice', id: '1' }));
+  tabs[1]!.onStorageChange('parley.session');
+  tabs[0]!.caller.onSessionEnd(kOldToken);
+  deliverWrites();
+  expect(tokens()).toEqual([kNewToken, kNewToken]);
 });
 
 test('the rejection of the new session logs out all tabs, and leaves neither its token nor the name', () => {

@@ -2,10 +2,10 @@
 // address. The token is valid at every node. It is stored in localStorage, and never appears in a URL
 // in readable form.
 //
-// A browser passes a write to localStorage on to the other tabs with a delay. So when one tab replaces the
-// session, a node may reject the old token of another tab before that tab sees the new token. That tab then
-// overwrites the new token. To repair this, it stores which token was rejected, and the tab that has replaced
-// that token stores the new one again.
+// A write to localStorage reaches the other tabs after a delay. Suppose that tab B logs in again and ends the
+// old session. A node may reject the old token in tab A before A sees the new token, and A then overwrites the
+// new token. So A stores a `RejectedSession` that identifies the old token. When B sees that value, B stores
+// the new token again. A is logged out only for a moment, and switchSession() makes even that rare.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
@@ -31,7 +31,7 @@ interface RejectedSession {
   readonly rejectedTokenSuffix: string;
 }
 
-// Returns enough of a token to tell it from another one, but too little to log in with.
+// Returns the end of a token, which identifies the token but contains no part of its secret.
 const tokenSuffix = (token: string): string => token.slice(-8);
 
 export const accountIdOf = (session: Session): bigint | undefined =>
@@ -43,7 +43,7 @@ export class SessionManager {
   readonly #keyValue: KeyValueStore;
   readonly #caller: FailoverCaller;
   readonly #forget: (account: string, scope: 'read' | 'everything') => Promise<void>;
-  #replacedToken: string | undefined; // The token that this tab's latest login has replaced.
+  #previousToken: string | undefined; // The token that this tab used before the current one.
 
   constructor(
     keyValue: KeyValueStore,
@@ -74,7 +74,7 @@ export class SessionManager {
     const now = this.#current.peek();
     const { token } = this.#caller;
     if (stored) this.#signIn(stored);
-    else if (now.kind === 'signed_in' && token !== undefined && this.#isReplacedSessionRejected())
+    else if (now.kind === 'signed_in' && token !== undefined && this.#isPreviousTokenRejected())
       this.begin(now, token);
     else if (now.kind !== 'signed_out') this.#signOut();
   }
@@ -181,7 +181,6 @@ export class SessionManager {
   begin(account: Pick<Account, 'name' | 'id'> | undefined, token: string): void {
     if (!account) throw new Error('the response has no account');
     const stored: StoredSession = { token, name: account.name, id: account.id.toString() };
-    if (token !== this.#caller.token) this.#replacedToken = this.#caller.token;
     this.#keyValue.set(kSessionKey, JSON.stringify(stored));
     this.#signIn(stored);
   }
@@ -198,15 +197,16 @@ export class SessionManager {
     this.#signOut(notice);
   }
 
-  // Whether another tab has stored the rejection of a session that this tab has already replaced.
-  #isReplacedSessionRejected(): boolean {
+  // Whether localStorage holds a `RejectedSession` for this tab's previous token.
+  #isPreviousTokenRejected(): boolean {
     const { rejectedTokenSuffix } = readJson<Partial<RejectedSession>>(this.#keyValue, kSessionKey, {});
-    return this.#replacedToken !== undefined && rejectedTokenSuffix === tokenSuffix(this.#replacedToken);
+    return this.#previousToken !== undefined && rejectedTokenSuffix === tokenSuffix(this.#previousToken);
   }
 
   #signIn({ token, name, id }: StoredSession): void {
     const now = this.#current.peek();
     const isUnchanged = now.kind === 'signed_in' && now.name === name && this.#caller.token === token;
+    if (token !== this.#caller.token) this.#previousToken = this.#caller.token;
     this.#caller.token = token;
     if (!isUnchanged) this.#current.value = { kind: 'signed_in', name, id: BigInt(id) };
   }

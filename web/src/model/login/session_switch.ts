@@ -1,10 +1,14 @@
 // Switches the browser to the session that a login has opened.
-import { FailoverCaller } from '../../api/failover_caller';
+import { FailoverCaller, pause } from '../../api/failover_caller';
 import { AccountService } from '../../gen/parley/v1/api_pb';
 import type { NewSession } from '../../gen/parley/v1/on_demand_pb';
 import { kLogOutTimeout_ms, type SessionManager } from '../accounts/login_session';
 import type { Platform } from '../browser/platform';
 import { toFailure } from '../common/outcomes';
+
+// How long the other tabs get to see a new token in localStorage, before the old session ends. Browsers do not
+// report when a write has reached them. accounts/login_session.ts describes what happens if it takes longer.
+const kStorageDelay_ms = 500;
 
 export interface LoginContext {
   readonly caller: FailoverCaller;
@@ -36,8 +40,7 @@ export async function discardSession(context: LoginContext, token: string): Prom
     .catch(toFailure);
 }
 
-// Switches all tabs to `session`, and logs out of the previous session. The new token is stored before the
-// old session ends, so that no tab is logged out in between.
+// Switches all tabs to `session`, and then logs out of the previous session.
 export async function switchSession(
   context: LoginContext,
   session: Pick<NewSession, 'account' | 'token'> | undefined,
@@ -45,5 +48,7 @@ export async function switchSession(
   if (!session) return;
   const previous = context.caller.token;
   context.sessions.begin(session.account, session.token);
-  if (previous !== undefined && previous !== session.token) await discardSession(context, previous);
+  if (previous === undefined || previous === session.token) return;
+  await pause(kStorageDelay_ms);
+  await discardSession(context, previous);
 }
