@@ -305,7 +305,7 @@ class Membership(ProgramTest):
         machines.launch(1)
         machines.launch(2)
         machines.wait_for_log(1, "--recover-alone")
-        machines.wait_for_log(2, "--recover-alone")
+        machines.wait_for_log(2, "check the data disk of node 1")
         machines.wait_for_log(2, "ready:")
         self.assertIn("at least half of the voters are running without this cluster's data",
                       self.parley("cluster", "doctor", "--data", machines.data_folder(2), code=1))

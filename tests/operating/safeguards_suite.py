@@ -71,7 +71,9 @@ class Safeguards(ProgramTest):
         cluster.flags[3] = ["--id", "2"]
         cluster.launch(3)
         cluster.wait_for_log(3, "listening: ")
-        output = self.parley("cluster", "doctor", "--data", "n3", code=1)
+        doctor = ("cluster", "doctor", "--data", "n3")
+        wait_until(lambda: "already has a node 2" in self.parley(*doctor, code=1), "the cluster has responded")
+        output = self.parley(*doctor, code=1)
         self.assertNotIn("--recover-alone", output)
         self.assertIn("the same --id", output)
 

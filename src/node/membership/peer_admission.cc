@@ -75,7 +75,8 @@ std::expected<void, std::string> PeerAdmission::check_member(const Hello& hello)
                   "node {0} has no data, but the cluster already has a node {0}. If the other voters form a "
                   "majority, they replace the old node {0} once it has been unreachable for a few seconds "
                   "(if its address has changed, run `parley cluster replace {0}`). If they cannot form a "
-                  "majority, check the data disk of node {0}, or see --recover-alone in the manual",
+                  "majority, check the data disk of node {0}, and run `parley cluster doctor` on a node that "
+                  "has data",
                   peer.id.value())
             : fmt::format("node {} must wait until the leader has added it", peer.id.value()));
   }
