@@ -24,9 +24,10 @@ std::expected<node::BootstrapGuard, std::string> check_for_missing_data(wal::Fil
   guard.refuses_to_start_after_lost_log = would_bootstrap_by_default(options, guard);
   const std::string& folder = options.data_folder;
   const auto names = files.list(folder);
-  // The replica handles these cases when it opens the folder: a folder that cannot be read, a folder that is
-  // marked as removed, wiped or partly restored, and a folder with log files, because only opening those
-  // files shows whether they contain entries.
+  // Leave three cases to node::open_data_folder():
+  // - The folder cannot be read.
+  // - A marker file shows a removal from the cluster, a wipe, or an unfinished restore.
+  // - The folder has log files. Only opening them shows whether they contain entries.
   if (!names || std::ranges::any_of(*names, is_marker) || !node::is_log_missing(files, folder)) {
     return guard;
   }

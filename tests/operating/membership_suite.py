@@ -47,13 +47,6 @@ class Machines(Cluster):
 def serve_metrics_of_old_release(port: int) -> Iterator[None]:
     """Imitates a healthy node of release 0.1.2, which does not have the metric parley_cluster_info."""
     class Handler(BaseHTTPRequestHandler):
-        def handle(self) -> None:
-            if self.rfile.peek(1).startswith(b"\x16"):  # A node without TLS answers a TLS handshake with an error.
-                self.wfile.write(b"HTTP/1.1 400 Bad Request\r\n\r\n")
-                self.rfile.read()
-            else:
-                super().handle()
-
         def do_GET(self) -> None:
             body = b'parley_build_info{version="0.1.2"} 1\nparley_term 1\nparley_writable 1\n'
             self.send_response(200)

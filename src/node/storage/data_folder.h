@@ -55,8 +55,8 @@ enum class LostLog : std::uint8_t {
 
 struct OpenPolicy {
   PendingWipe pending_wipe = PendingWipe::perform;
-  // `refuse` prevents a node from starting a new cluster by accident. It is ignored for a folder that was
-  // wiped after a rollback, because such a node can only rejoin its cluster.
+  // `refuse` prevents a node from starting a new cluster by accident. It is ignored if the node has wiped its
+  // folder because the folder turned out to be an old copy. Such a node can only rejoin its cluster.
   LostLog lost_log = LostLog::set_state_aside;
 };
 
@@ -64,8 +64,9 @@ struct OpenPolicy {
 // that explains why the node cannot start. node/storage/data_folder_checks.h has the checks for a folder of
 // the wrong node.
 //
-// A state that belongs to a lost log or to another cluster is never used (rule 2). It is moved aside, unless
-// `policy` asks for an error instead. This function fills in `state.path` itself.
+// A state that belongs to a lost log or to another cluster is never used (docs/protocol.md, rule 2). This
+// function renames such a state. For a lost log, `policy.lost_log` can ask for an error instead. The caller
+// need not set `state.path`, because this function chooses the state file.
 [[nodiscard]] std::expected<DataFolder, std::string> open_data_folder(
     wal::FileSystem& files, const std::string& path, wal::Options log_options, chat::StateOptions state,
     const StartupIdentity& identity, OpenPolicy policy = {});

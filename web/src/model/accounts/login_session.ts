@@ -5,7 +5,8 @@
 // A write to localStorage reaches the other tabs after a delay. Suppose that tab B logs in again and ends the
 // old session. A node may reject the old token in tab A before A sees the new token, and A then overwrites the
 // new token. So A stores a `RejectedSession` that identifies the old token. When B sees that value, B stores
-// the new token again. A is logged out only for a moment, and switchSession() makes even that rare.
+// the new token again. A is then logged out only for a moment. To make that rare, switchSession() waits
+// before it ends the old session.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
@@ -31,7 +32,8 @@ interface RejectedSession {
   readonly rejectedTokenSuffix: string;
 }
 
-// Returns the end of a token, which identifies the token but contains no part of its secret.
+// A token consists of a secret followed by an authentication tag. The suffix is part of the tag, so it identifies
+// the token without revealing the secret.
 const tokenSuffix = (token: string): string => token.slice(-8);
 
 export const accountIdOf = (session: Session): bigint | undefined =>
@@ -222,13 +224,7 @@ export class SessionManager {
   }
 
   #stored(): StoredSession | undefined {
-    try {
-      const stored = JSON.parse(this.#keyValue.get(kSessionKey) ?? 'null') as Partial<StoredSession> | null;
-      return stored?.token !== undefined && stored.name !== undefined && stored.id !== undefined
-        ? { token: stored.token, name: stored.name, id: stored.id }
-        : undefined;
-    } catch {
-      return undefined;
-    }
+    const { token, name, id } = readJson<Partial<StoredSession>>(this.#keyValue, kSessionKey, {});
+    return token !== undefined && name !== undefined && id !== undefined ? { token, name, id } : undefined;
   }
 }
