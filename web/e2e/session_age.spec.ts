@@ -142,7 +142,11 @@ test('with single sign-on, an action continues for the same person only, and the
 
   await chat.open(admin.name);
   await page.context().setOffline(true);
+  // The app must queue the message without trying to send it. An attempt would have an unknown outcome, and could not
+  // be retried after 25 hours.
+  await expect(chat.banner).toHaveAttribute('data-connection', 'offline');
   await chat.send('Written on the train');
+  await chat.expectStatus('Written on the train', 'Queued');
   await chat.composer.fill('Half a thought');
   clock.skipMinutes(25 * 60);
   await page.context().setOffline(false);
