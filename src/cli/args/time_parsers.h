@@ -1,4 +1,4 @@
-// Value parsers for dates and times of day. They follow the conventions of args/value_parsers.h.
+// Value parsers for dates and times of day. They follow the conventions of src/args/value_parsers.h.
 #pragma once
 
 #include <cstdint>

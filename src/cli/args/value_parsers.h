@@ -1,5 +1,5 @@
 // Value parsers for Parley's own kinds of values, such as names, links and message ids. They follow the
-// conventions of the general ones in args/value_parsers.h, which this header also makes available.
+// conventions of the general parsers in src/args/value_parsers.h, which this header also makes available.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,8 @@ using args::size_into;
 using args::text_into;
 using args::words_into;
 
-// Accepts an account or room name, and trims the white space that copying and pasting may have added.
+// Stores an account or room name without validating it. Trims the white space that copying and pasting may
+// have added.
 [[nodiscard]] ValueParser name_into(std::string& into);
 // Like name_into(), but also strips a leading '@' and rejects anything that is not a valid account name.
 [[nodiscard]] ValueParser checked_name_into(std::string& into);

@@ -24,7 +24,7 @@ constexpr std::size_t kMaxInFlight = 4'096;
 constexpr milliseconds kTimeSlice{50};
 constexpr milliseconds kMetricsTimeout{5'000};
 // Gaps between acknowledgements are recorded if they are at least this long, because a change of leader may
-// have caused them. A lower --over lowers this threshold.
+// have caused them. If the value of --over is smaller, that value is the threshold instead.
 constexpr milliseconds kMinRecordedGap{5};
 constexpr std::size_t kMessagesPerRead = 20;  // The number of messages that one read fetches.
 // How long the end of a benchmark waits to learn which node leads. After Ctrl-C, this short time also

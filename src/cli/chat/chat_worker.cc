@@ -11,8 +11,8 @@
 namespace parley::cli {
 namespace {
 
-// How long a send or a read is retried. This is longer than the default timeout of a command, so that a short
-// outage does not lose a typed message.
+// How long the worker retries a send, or a request for the history or the slash commands. This is longer than
+// the default timeout of a command, so that a short outage does not lose a typed message.
 constexpr std::chrono::seconds kSendTimeout{60};
 
 }  // namespace

@@ -97,8 +97,8 @@ NotificationSettings Notifier::settings_for(const v1::Message& message) {
 // mentioned, so the notifier looks for the activity item that such an edit creates. In a large room or a busy
 // cluster that item is created later, so the notifier remembers the edit until then.
 void Notifier::on_edit(const v1::Message& message, std::uint64_t position) {
-  // An edit that only keeps a mention never gets an item, so the oldest edits are forgotten beyond this
-  // number.
+  // An edit that merely keeps an existing mention never gets an item, and would be remembered forever. So at
+  // most this many edits are remembered, and the oldest is dropped first.
   constexpr std::size_t kMaxUnconfirmedEdits = 100;
   if (message.room_id() == 0 || !is_addressed_to(message, account_id_)) {
     return;

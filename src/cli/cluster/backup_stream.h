@@ -32,6 +32,7 @@ struct BackupStreamOptions {
                                                           const BackupStreamOptions& options);
 
 // Returns a sink that discards the unpacked bytes, updates the progress line and aborts on an interrupt.
+// `activity` is the label of that line, such as "checking", and must outlive the sink.
 [[nodiscard]] backup::Unpacker::Sink progress_sink(Progress& progress, std::string_view activity);
 
 [[nodiscard]] base::Error bad_backup(const std::string& message);

@@ -18,7 +18,8 @@ namespace parley::cli {
 enum class CaChoice : std::uint8_t { undecided, rotate, keep };
 
 // Calls `remove`, which removes the node `id`, and then acts on `choice`:
-// - rotate: rotates the CA. A failed rotation makes the command fail.
+// - rotate: rotates the CA. A failed rotation makes the command fail. If a check beforehand shows that the
+//   local node cannot rotate the CA, the command fails without calling `remove`.
 // - keep: does nothing more.
 // - undecided: if a rotation seems possible, offers one at the terminal. Prints a hint if the operator
 //   declines or cannot be asked. The exit code is that of the removal, even if the rotation fails.

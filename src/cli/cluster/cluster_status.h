@@ -16,10 +16,11 @@ namespace parley::cli {
 // The status that each node reported about itself, by node id.
 using StatusByNode = std::map<std::uint32_t, v1::GetStatusResponse>;
 
-// `first` is the response of the node that was queried first. Queries the status at all addresses in
-// `options.servers`, and at the client addresses of the other nodes in `first`, in parallel on one thread
-// each. Each query waits at most `max_wait`, and with TLS a failed query is repeated once. Returns `first`
-// together with the responses. Responses from another cluster are ignored.
+// Queries the status of the nodes in parallel, on one thread each. `first` is a status that the caller
+// already has from one node. The queries go to all addresses in `options.servers`, and to the client
+// addresses of the other nodes that `first` lists. Each query waits at most `max_wait`, and with TLS a failed
+// query is repeated once. Returns `first` together with the responses. Responses from another cluster are
+// ignored.
 [[nodiscard]] StatusByNode query_all_nodes(const v1::GetStatusResponse& first,
                                            const client::ClientOptions& options,
                                            std::chrono::milliseconds max_wait, const std::stop_token& stop);

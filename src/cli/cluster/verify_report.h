@@ -12,8 +12,8 @@ namespace parley::cli {
 [[nodiscard]] std::vector<std::string> format_verify_table(const v1::VerifyNodesResponse& response);
 // Returns no lines if the response lists no nodes, as in a cluster without files.
 [[nodiscard]] std::vector<std::string> format_verify_table(const v1::VerifyFilesResponse& response);
-// Returns `done` if all nodes that reported a state hash agree, `refused` if any of them differs, and
-// `unavailable` if no node has reported yet.
+// Returns `refused` if any reported state hash differs. Returns `unavailable` if no node has reported a hash,
+// or if only one has while others are still computing theirs. Otherwise returns `done`.
 [[nodiscard]] ExitCode exit_code_of(const v1::VerifyNodesResponse& response);
 
 }  // namespace parley::cli

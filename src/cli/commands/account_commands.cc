@@ -22,7 +22,8 @@ namespace {
 // - It saves the profile before it prints its result, because printing can block or fail if the output has no
 //   reader.
 
-// Saves the new session in the profile if the write succeeded. Otherwise does nothing.
+// Saves the new session in the profile if `outcome` says that the registration or login succeeded. Otherwise
+// does nothing.
 template <class Response>
 base::Result<void> save_login_if_done(CliContext& context, ReservedProfileFile& profile_file,
                                       const client::WriteOutcome<Response>& outcome) {
@@ -47,10 +48,10 @@ bool is_wrong_password(const client::WriteOutcome<Response>& outcome) {
   return refused != nullptr && refused->error.code == base::Code::unauthenticated;
 }
 
-// Calls `write` with the password. If the cluster rejects the password, tries once more with the input line
-// as it was read, including a byte order mark or a trailing CR. Earlier releases made those characters part
-// of the password. There is no second attempt if the user gave a request id, because one request id must not
-// be used for two different requests.
+// Calls `write` with the password. If the cluster rejects the password, and the input line had a byte order
+// mark or a trailing CR, tries once more with those characters included. They are part of some passwords that
+// were set with older releases. There is no second attempt if the user gave a request id, because one request
+// id must not be used for two different requests.
 template <class Write>
 auto with_password_fallback(const Password& password, const std::string& request_id, const Write& write) {
   auto outcome = write(password.text);

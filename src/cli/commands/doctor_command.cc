@@ -98,9 +98,9 @@ Finding to_finding(const v1::Finding& finding) {
           finding.description(), finding.remedy()};
 }
 
-// Returns the local node's findings about its background tasks, such as ordering certificates and making
-// backups, about the delivery of pushes and webhook calls, about the file store, and about the copies that
-// any node has set aside. A node of an older release has no such findings.
+// Returns the local node's findings on these subjects: background tasks (such as ordering certificates and
+// making backups), the delivery of pushes and webhook calls, the file store, and copies of old data that any
+// node keeps. A node of an older release has no such findings.
 std::vector<Finding> fetch_task_findings(const CliContext& context, client::AdminClient& node) {
   const auto response =
       node.read<v1::GetHealthResponse>(v1::GetHealthRequest(), {.timeout = context.timeout(), .stop = {}});

@@ -98,8 +98,8 @@ class Exporter {
     return to_usage_result(written ? html_.write(html) : written);
   }
 
-  // Lists the direct conversations and the joined rooms. The conversations are listed twice, because one that
-  // receives a message during the first pass can move to a page that was already read.
+  // Lists the direct conversations and the joined rooms. The direct conversations are fetched twice, because
+  // a conversation that receives a message during the first pass can move to a page that was already read.
   base::Result<ConversationTitles> list_conversations() {
     ConversationTitles titles;
     v1::ListConversationsRequest request;

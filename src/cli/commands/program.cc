@@ -114,8 +114,9 @@ ProfileUse profile_use(const args::ParsedCommandLine& parsed) {
   return is_local ? ProfileUse::none : ProfileUse::required;
 }
 
-// `admin` and `cluster status` work either with a login or with --data. If the user has neither, and has
-// named no server, this supplies the data folder of the node that is installed on this machine.
+// `admin` and `cluster status` work either with a login or with --data. If the user has neither, has not
+// given --profile, and has named no server on the command line or in the profile, this function sets --data
+// to the result of find_installed_data_folder().
 void default_to_installed_node(const args::ParsedCommandLine& parsed, const Settings& settings,
                                const Profile& profile) {
   const std::string name = args::full_command_name(parsed.path);
@@ -133,10 +134,10 @@ void default_to_installed_node(const args::ParsedCommandLine& parsed, const Sett
   }
 }
 
-// Exit code 3 means that the command had no effect. That may be false for a retry with --request-id that
-// failed before its write, for example while looking up a room, because the earlier attempt may have taken
-// effect. This function reports such a retry as an unknown outcome. It returns `code` unchanged for any other
-// command, and for a retry that a signal interrupted.
+// Exit code 3 means that the command had no effect. A command with --request-id retries an earlier attempt,
+// which may have taken effect even if the retry fails early, for example while looking up a room. So if such
+// a command ends with code 3 and no signal interrupted it, this function reports an unknown outcome. In all
+// other cases it returns `code`.
 ExitCode report_unfinished_retry(const CliContext& context, const args::ParsedCommandLine& parsed,
                                  ExitCode code) {
   const auto request_id = parsed.option_values.find("--request-id");
@@ -152,9 +153,13 @@ ExitCode report_unfinished_retry(const CliContext& context, const args::ParsedCo
 
 // Determines how the process exits after the command has returned `code`. If a signal interrupted the command
 // and `code` is ExitCode::unavailable, the process terminates by that signal, so that a surrounding shell
-// loop stops too. A failure to write standard output turns success into a usage error. The exception is a
-// successful write to the cluster, because a script that retried would repeat that write. A command that has
-// called record_printed_secret() fails even then, because its write is useless without the secret.
+// loop stops too. If not, and printing to standard output has worked, the result is `code`. If printing has
+// failed, this function reports that, and the first rule that applies decides:
+// - If the output held a new secret (see record_printed_secret()), the result is ExitCode::usage, because the
+//   secret is lost.
+// - If the command's change in the cluster succeeded (see has_written()), the result is `code`. A failure
+//   code would make a script retry, and so repeat that change.
+// - Otherwise ExitCode::done becomes ExitCode::usage, and other codes stay as they are.
 ExitCode final_exit_code(const CliContext& context, ExitCode code) {
   if (code == ExitCode::unavailable && context.interrupt_signal() != 0) {
     terminate_by_signal(context.interrupt_signal());

@@ -79,7 +79,8 @@ ExitCode list_members(RpcHelper& rpc, const RoomArgs& args) {
 }
 
 // Looks up the room by its name, sends `request` for that room, and prints `success_text` and the room's
-// name. The last member of a private room that is not a group may leave it only with --force.
+// name. A request to leave needs --force if the user is the last member of a private room that is not a
+// group.
 template <class Response>
 ExitCode write_in_room(RpcHelper& rpc, const RoomArgs& args, auto request, const std::string& success_text) {
   const auto room = rpc.find_room(*args.room);

@@ -1,5 +1,5 @@
-// The `setup` command. This file asks the operator what the flags leave open, and prints the progress and the
-// result. The work is done in cli/setup.
+// The `setup` command. This file asks the operator for the required values that no flag provides, and prints
+// the progress and the result. The work is done in cli/setup.
 #include <fmt/format.h>
 #include <sys/ioctl.h>
 #include <unistd.h>

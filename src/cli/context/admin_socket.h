@@ -13,7 +13,8 @@ namespace parley::cli {
 // Returns the --data option, which names the node's data folder.
 [[nodiscard]] Option data_option(std::string& into);
 // Returns the local node's data folder. `data` is the value of --data, which may be empty. The default is
-// ./parley-data if that exists, and otherwise the folder of the installed node, if there is one.
+// ./parley-data if that exists, and otherwise the result of find_installed_data_folder(). If that result is
+// empty, the default is ./parley-data too.
 [[nodiscard]] std::string local_data_folder(const std::string& data);
 // Connects to the node in local_data_folder(). On failure, prints the error and returns the exit code.
 [[nodiscard]] std::expected<client::AdminClient, ExitCode> connect_to_local_node(const CliContext& context,

@@ -198,8 +198,8 @@ base::Result<ReservedProfileFile> CliContext::reserve_profile_file() const {
                   .token = std::string(kMaxTokenBytes, 'x'),
                   .tls = tls_ || profile_.tls,
                   .ca_pem = profile_.ca_pem + (tls_ ? tls_->authorities_pem : "")};
-  // The reserved file must also be large enough for a later clear_login(), which writes the profile with its
-  // old list of servers.
+  // The reserved file must be large enough for both save_login(), which stores the current list of servers,
+  // and clear_login(), which keeps the profile's old list.
   largest.servers.insert(largest.servers.end(), profile_.servers.begin(), profile_.servers.end());
   auto profile_file = store_.reserve_file(largest);
   if (!profile_file) {

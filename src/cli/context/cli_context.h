@@ -84,7 +84,7 @@ class CliContext {
   // Removes the session from the profile.
   [[nodiscard]] base::Result<void> clear_login(ReservedProfileFile& profile_file);
   // Prints an error from save_login() or clear_login(). Call this after finish_write(), so that the message
-  // can say whether the write itself succeeded.
+  // can say whether the request to the cluster succeeded.
   void report_profile_error(const base::Error& error) const;
 
   // Returns options for a call that reports its retries to `progress` and is cancelled by an interrupt.

@@ -34,8 +34,8 @@ struct Profile {
 [[nodiscard]] bool is_profile_name(std::string_view name);
 
 // A temporary file next to the profile that reserves disk space for its next version. A command creates the
-// file before a write such as a login, so that a full disk is detected before the write takes effect. The
-// destructor deletes the file unless commit() succeeded.
+// file before it sends a request such as a login, so that a full disk is detected before that request takes
+// effect. The destructor deletes the file unless commit() succeeded.
 class ReservedProfileFile {
  public:
   // Writes `profile`, syncs it and atomically replaces the old profile. Call at most once.

@@ -93,8 +93,8 @@ class RpcHelper {
     return code;
   }
   // Makes one of the writes that precede a command's last write, and returns the response without printing
-  // it. On failure, prints the error and returns the exit code. If the outcome is unknown, the error also
-  // includes `advice`.
+  // it. On failure, prints the error and returns the exit code. If the outcome is unknown, `advice` is passed
+  // to CliContext::report_unknown_outcome().
   template <class Response>
   std::expected<Response, ExitCode> write_step(const auto& request, std::string_view advice) {
     const client::WriteOutcome<Response> outcome = write_silently<Response>(request);

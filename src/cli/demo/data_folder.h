@@ -1,5 +1,5 @@
 // DataFolder is the folder in which the demo's nodes keep their data. It is either a temporary folder, which
-// the destructor deletes, or the folder given with --data, which is kept.
+// the destructor deletes unless keep() was called, or the folder given with --data, which is kept.
 #pragma once
 
 #include <expected>

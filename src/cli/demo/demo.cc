@@ -460,7 +460,7 @@ ExitCode run_demo(const DemoOptions& options) {
   // thread inherits the signal mask.
   const cli::SignalFd signals;
   std::optional<Script> script;
-  // Keys are read only while the dashboard is shown. Without the dashboard, the script must drive the demo.
+  // Without the dashboard the demo reads no key presses, so the script must drive it.
   const bool is_auto = options.is_auto || options.json || !Screen::is_supported();
   if (is_auto) {
     auto parsed = Script::parse(options.script, milliseconds(static_cast<int>(options.pause_s * 1000)));

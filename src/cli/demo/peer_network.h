@@ -20,14 +20,13 @@ struct NodeAddresses {
   base::Address advertised_peer;  // The address to which its peers connect.
 };
 
-// The network between the demo's nodes, in which a node can be cut off from its peers. Nodes are numbered
-// from 1.
+// Nodes are numbered from 1.
 class PeerNetwork {
  public:
   virtual ~PeerNetwork() = default;
   [[nodiscard]] virtual const NodeAddresses& addresses(int node) const = 0;
-  // Returns the wrapper command that runs the node, such as `ip netns exec NAME`. Its arguments are put
-  // before the node's command line.
+  // Returns the wrapper command that runs the node, such as `ip netns exec NAME`. These words are put before
+  // the node's command line.
   [[nodiscard]] virtual std::vector<std::string> command_prefix(int node) const = 0;
   // Returns the flags to append to the node's command line.
   [[nodiscard]] virtual std::vector<std::string> extra_flags(int node) const = 0;

@@ -11,10 +11,11 @@
 namespace parley::cli {
 namespace {
 
-// Converts the write's request id into the request id of its file number `file_index`. Applying the function
-// to the file's request id gives the write's request id back, which upload_one() relies on when the client
-// generated the file's request id. The function changes the last seven bytes, so the result does not collide
-// with ids that a script makes by counting up.
+// Given the request id of the write that uses the files, such as a SendMessage, returns the request id for
+// creating file number `file_index`. The function is its own inverse. Without --request-id, upload_one() uses
+// that to derive the write's request id from the id that the client generated for the first file. The
+// function changes the last seven bytes, so the result does not collide with ids that a script makes by
+// counting up.
 std::string derive_request_id(const std::string& request_id, std::size_t file_index) {
   base::RequestId id = *base::parse_request_id(request_id);
   for (std::size_t at = 9; at < id.bytes.size(); ++at) {

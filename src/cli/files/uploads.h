@@ -1,5 +1,5 @@
 // Runs a write that refers to local files, such as a message with attachments: uploads the files first, and
-// deletes them again if the write fails.
+// cleans up after a failure.
 //
 // Used only on the main thread.
 #pragma once
@@ -26,8 +26,9 @@ struct UploadedFiles {
   std::string request_id;
 };
 
-// Uploads the files and then calls `write`. If the command fails, the files are deleted, unless the write's
-// outcome is unknown or the user gave a request id. In those cases a retry may still need the files.
+// Uploads the files and then calls `write`. If an upload or the write fails, the uploaded files are deleted
+// from the cluster, unless the write's outcome is unknown or the user gave a request id. In those cases a
+// retry may still need the files.
 ExitCode with_uploads(RpcHelper& rpc, const UploadArgs& args,
                       const std::function<ExitCode(const UploadedFiles&)>& write);
 

@@ -18,7 +18,8 @@ using StepResult = std::expected<T, ExitCode>;
                                                                 const v1::PendingLogin& pending);
 // Shows a code, and waits until the user has entered it in the web app.
 [[nodiscard]] StepResult<v1::NewSession> log_in_through_browser(CliContext& context);
-// Shows a QR code, and asks for the app's first code. `ticket` is empty if the user is logged in.
+// Shows a QR code for the authenticator app to scan, and asks for the first one-time code that the app
+// displays. `ticket` is the login ticket of a pending login, or empty if the user is already logged in.
 [[nodiscard]] StepResult<v1::AddSecondFactorResponse> set_up_authenticator_app(CliContext& context,
                                                                                const std::string& ticket);
 

@@ -26,8 +26,8 @@ ExitCode exit_code_of(const base::Error& error) {
     case base::Code::aborted:
     case base::Code::cancelled:
       return ExitCode::unavailable;
-    // An error that names a field means that the request exceeds a limit. Without a field, the cause may be
-    // temporary, such as overload, a rate limit or a full disk.
+    // With resource_exhausted, an error that names a field means that the request exceeds a limit. Without a
+    // field, the cause may be temporary, such as overload, a rate limit or a full disk.
     case base::Code::resource_exhausted:
       return error.field.empty() ? ExitCode::unavailable : ExitCode::refused;
     default:

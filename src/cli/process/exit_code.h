@@ -13,8 +13,8 @@ namespace parley::cli {
 enum class ExitCode : std::uint8_t {
   done = 0,
   refused = 1,  // The command was refused and had no effect, or a check found a problem.
-  // The command line is wrong, or the environment is unsuitable (for example, there is no terminal). If a
-  // write succeeded nevertheless, the error message says so.
+  // The command line is wrong, or the environment is unsuitable (for example, there is no terminal). If the
+  // command's request to the cluster succeeded nevertheless, the error message says so.
   usage = 2,
   unavailable = 3,  // The command had no effect, and may succeed later.
   unknown = 4,      // The write may or may not have taken effect.

@@ -4,8 +4,7 @@
 
 namespace parley::cli {
 
-// Turns off the logging of gRPC and protobuf, except that gRPC keeps logging if the environment variable
-// GRPC_VERBOSITY is set. Call this once at startup.
+// Call this once at startup. gRPC keeps logging if the environment variable GRPC_VERBOSITY is set.
 void silence_libraries();
 
 }  // namespace parley::cli

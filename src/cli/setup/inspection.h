@@ -20,9 +20,9 @@ namespace parley::cli::setup {
 // inspect_machine(), because the command may have to ask the operator for the domain between the two calls.
 void inspect_network(const Request& request, Machine& machine);
 
-// Fails if the node could not listen on one of its ports. The exception is the port that only redirects to
-// https: if that port is unavailable, and neither a flag nor the settings file names it, the plan is changed
-// to do without it.
+// Checks that the node could listen on each of its ports, and skips the ports that the running node already
+// holds. If the redirect port is unavailable, and neither a flag nor the settings file names it, turns that
+// port off in `plan` and adds a warning. Any other unavailable port is an error.
 [[nodiscard]] base::Result<void> check_ports(const Request& request, const Machine& machine, Plan& plan);
 
 // Presents the join line's token to the inviting node, and returns the cluster's CA. The same machine may

@@ -195,8 +195,9 @@ class Installation {
         (plan_.data_step == DataStep::keep && !plan_.changes.contains("backup-to"))) {
       return made;
     }
-    // Give the backup folder to the service's user only if it is new or empty. A folder with contents may be
-    // shared with other programs, so it keeps its owner.
+    // Give the backup folder to the service's user if it is new or empty. A folder with contents may be
+    // shared with other programs, so this step does not change its owner. A restore may do so later (see
+    // takes_over_backup_folder()).
     std::error_code missing;
     if (std::filesystem::is_empty(backups, missing) || missing ||
         !std::filesystem::is_directory(backups, missing)) {
@@ -544,10 +545,10 @@ class Installation {
     if (contacted) {
       return {};
     }
-    // The start or the wait was cut short, but the node may have joined the cluster at the last moment, and
-    // then its data must be kept. A node that has joined rewrites the membership record, at the latest while
-    // it stops. So stop the node, and if the record has changed, restart it and count the join as successful.
-    // complete_setup() reports a failed restart.
+    // The start was interrupted, or the wait has failed, but the node may have joined the cluster at the last
+    // moment, and then its data must be kept. A node that has joined rewrites the membership record, at the
+    // latest while it stops. So stop the node, and if the record has changed, restart it and count the join
+    // as successful. complete_setup() reports a failed restart.
     if (service_.stop() && read_record() != record_before) {
       std::ignore = service_.start({});
       return {};

@@ -26,8 +26,8 @@ base::Result<SettingValues> read_inviter_settings(const std::string& file) {
   if (!settings) {
     return refusal("SETTINGS", fmt::format("{}, {}", file, settings.error()));
   }
-  // `parley setup` does not turn on TLS for a server that already has a web address, so the advice to run
-  // that command, which the next check gives, would not help here.
+  // The loop below also detects a missing `tls`, but it advises running `parley setup`. That would not help
+  // here, because `parley setup` does not turn on TLS for a server that already has a web address.
   if (settings->contains("advertise-http") && !settings->contains("tls")) {
     return refusal(
         "NOT_SET_UP",

@@ -255,8 +255,9 @@ class SettingsPlanner {
     if (port.empty() && is_first_setup_ && !has("redirect-http")) {
       port = value_of(request_.shared.values, "redirect-http");
     }
-    // Turn the redirect port off if the web app listens only on loopback. With ACME, parleyd would otherwise
-    // open that port on all addresses.
+    // With ACME, parleyd opens the redirect port on all addresses by default. That is wrong for a web app
+    // that listens only on loopback. So on a first setup, or when ACME is being turned on, the port defaults
+    // to off for such a web app.
     const base::Address http = listen_address_of(plan_.settings, "http");
     if (port.empty() && is_turned_on(plan_.settings, "acme") && !has("redirect-http") && http.is_loopback() &&
         (is_first_setup_ || !is_turned_on(machine_.settings, "acme"))) {
@@ -310,9 +311,9 @@ base::Result<void> check_planned_settings(const Machine& machine, const Plan& pl
 }
 
 // Checks a change of the backup encryption key while the backup location stays the same. All backups in one
-// location must use the same key, or all be unencrypted. So a newly generated key is refused, and a key that
-// the operator supplies causes a warning. A restore is never refused for this reason, because getting the
-// chat back is more urgent than its next backup.
+// location must use the same key, or all be unencrypted. Without a restore, a newly generated key is
+// therefore refused, and a key that the operator supplies causes a warning. In a restore, either key causes
+// at most a warning, because getting the chat back is more urgent than its next backup.
 base::Result<void> check_backup_key_change(const Request& request, const Machine& machine, Plan& plan) {
   if (!machine.has_data || request.join || !is_turned_on(plan.settings, "backup-to") ||
       plan.changes.contains("backup-to") ||
