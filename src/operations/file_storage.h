@@ -61,7 +61,8 @@ class FileStorage final : private node::ExternalStore {
   // Reads the chunk from the cache, or else from the store.
   void get_from_store(const base::BlobHash& hash, node::Deadline deadline, blobs::GetDone done);
   void download(const base::BlobHash& hash, node::Deadline deadline, blobs::GetDone done);
-  // Checks which chunks the file store lacks (see StoreCheck), and adds the result to this node's report.
+  // Looks for chunks that neither the file store nor a node has, and adds the result to this node's entry in
+  // `reports`. See StoreCheck::advance() for `position` and `pause_at`.
   void check_store(base::Position position, node::Deadline pause_at, blobs::ScrubReports reports,
                    blobs::SurveyDone done);
   // If `error` is a timeout or says that the store is unavailable, schedules a check of the store and returns

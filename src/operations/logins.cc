@@ -40,8 +40,8 @@ void Logins::get_key(node::Deadline deadline, Reply<service::LoginKey> reply) {
   });
 }
 
-// A failure of the provider does not use Code::unavailable. Clients would take that for a failure of this
-// node, and would retry until their deadline instead of showing the cause.
+// A failure of the provider is not reported as Code::unavailable. Clients would take that code for a failure
+// of this node, and would retry until their deadline instead of showing the cause.
 template <class T>
 void Logins::ask_provider(node::Deadline deadline, Reply<T> reply, auto request) {
   serve_call(provider_workers_, deadline, std::move(reply),

@@ -62,7 +62,8 @@ class Logins final : public service::LoginApi {
   std::mutex networks_mutex_;
   // Has one element for each redeem_code() in progress. Guarded by networks_mutex_.
   std::multiset<std::string> redeeming_networks_;
-  // The provider has its own threads, so that logins with a second factor continue while the provider hangs.
+  // Requests to the provider have their own threads, so that logins with a second factor continue while the
+  // provider hangs.
   CallWorkers key_workers_{"login-calls", 1, 1'024};
   CallWorkers provider_workers_{"sso-calls", kProviderThreads, 256};
 };

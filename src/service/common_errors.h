@@ -20,6 +20,7 @@ namespace parley::service {
 [[nodiscard]] base::Error stream_too_slow();
 
 // Returns a message such as "You received none of these messages: 6, 7". Lists at most the first ten ids.
+// `received` only selects the wording: if it is false, the message begins with "You have none".
 [[nodiscard]] std::string describe_missing_messages(std::span<const std::uint64_t> message_ids,
                                                     bool received);
 

@@ -37,8 +37,8 @@ class LoginApi {
                               Reply<void> reply) = 0;
   virtual void get_authorization_url(identity::OidcSettings settings, identity::LoginAttempt attempt,
                                      node::Deadline deadline, Reply<std::string> reply) = 0;
-  // `network` is the client's network. Anyone can send a code, so the calls in progress are limited for each
-  // network.
+  // `network` is the client's network. `code` is the provider's authorization code. Anyone can send such a
+  // code without logging in, so each network may have only a few of these calls in progress.
   virtual void redeem_code(identity::OidcSettings settings, identity::LoginAttempt attempt, std::string code,
                            std::string network, node::Deadline deadline, Reply<identity::Identity> reply) = 0;
 };

@@ -1,11 +1,12 @@
-// PasswordPool computes argon2id hashes on a few dedicated threads. A job is the more suspicious, the more
-// recent failed logins and waiting jobs its client's network has. The pool runs the least suspicious job
-// first, so that a password-guessing attack mostly delays the attacker. The queue is bounded: when it
-// overflows, the most suspicious job is refused at once (P6).
+// PasswordPool computes argon2id hashes on a few dedicated threads. Each job has a *suspicion*: a score that
+// grows with the number of waiting jobs from its client's network and, for a verification, with that
+// network's recent failed logins. The pool runs the job with the lowest suspicion first, so that a
+// password-guessing attack mostly delays the attacker. The queue is bounded: when it overflows, the job with
+// the highest suspicion is refused at once (P6).
 //
-// Thread-safe. Callbacks run on the pool's threads, except that a job that is refused because the queue
-// overflows, or that arrives after stop(), is reported from inside hash() or verify(). In an overflow, that
-// may be another caller's job. Internal to src/service.
+// Thread-safe. Callbacks normally run on the pool's threads. If the queue overflows or a job arrives after
+// stop(), the refused job's callback runs inside hash() or verify(). In an overflow, the refused job may
+// belong to another caller. Internal to src/service.
 #pragma once
 
 #include <atomic>
@@ -27,8 +28,8 @@ namespace parley::service {
 // The client for which a job runs. It determines the job's priority.
 struct Requester {
   std::string network;
-  // The pool runs the job with the lowest suspicion first. This value grows with the network's recent failed
-  // logins, and the pool adds one for each waiting job from the same network.
+  // The base of the job's suspicion. For a verification, the caller derives it from the network's recent
+  // failed logins. The pool adds one for each waiting job from the same network.
   std::size_t suspicion = 1;
   bool operator==(const Requester&) const = default;
 };
@@ -67,8 +68,8 @@ class PasswordPool {
   // Blocks until a job is available. Returns nullopt once the pool is stopped and the queue is empty.
   [[nodiscard]] std::optional<Job> wait_for_job();
   enum class Suspicion : bool { least, most };
-  // Removes the least or the most suspicious job from the queue. The jobs of one requester run in order of
-  // arrival. The caller must hold mutex_.
+  // Removes the job with the lowest or the highest suspicion from the queue. The jobs of one requester run in
+  // order of arrival. The caller must hold mutex_.
   [[nodiscard]] Job take_job(Suspicion which);
   void run();
   void run_job(Job& job);

@@ -127,7 +127,8 @@ template <class Id>
   return ids;
 }
 
-// Rejects a page size that is negative or too large. The queries in src/chat silently reduce a large one.
+// Rejects a page size that is negative or too large. Without this check, the queries in src/chat would
+// silently reduce a page size that is too large.
 [[nodiscard]] inline base::Result<void> check_page_size(std::int32_t page_size) {
   if (page_size >= 0 && page_size <= base::kMaxPageSize) {
     return {};

@@ -102,8 +102,9 @@ struct ServiceOptions {
   std::string version;  // The version that GetStatus reports.
   PasswordCost password_cost;
   std::size_t password_threads = 1;  // Each busy thread uses password_cost.memory_size_bytes.
-  // The most passwords that may wait to be hashed. Beyond that, the most suspicious call fails with
-  // RESOURCE_EXHAUSTED (see PasswordPool).
+  // The most passwords that may wait to be hashed. If one more arrives, a call fails with RESOURCE_EXHAUSTED.
+  // That need not be the newest call: PasswordPool picks a call from the client network that has the highest
+  // count of waiting passwords and recent failed logins.
   std::size_t max_waiting_passwords = 64;
   std::size_t max_calls_in_flight = 20'000;  // Further unary calls fail with RESOURCE_EXHAUSTED.
   std::size_t max_request_bytes_in_flight = 128UL * 1024 * 1024;

@@ -25,11 +25,12 @@ struct BackupAttempt {
 // The error is a message for the operator.
 using BackupAttemptResult = std::expected<GoodBackup, std::string>;
 
-// Writes and verifies one scheduled backup, and then prunes the repository and collects garbage. Failures are
-// handled as follows:
+// Writes and verifies one scheduled backup, prunes the repository, and collects garbage if any is likely.
+// Failures are handled as follows:
 // - If only the pruning fails, the attempt succeeds with a warning.
-// - If the write fails for lack of disk space, the repository is still pruned and its garbage is collected.
-// - After any other failure, the new objects stay in the repository for the next attempt to use.
+// - If the write fails for lack of disk space, the repository is still pruned and its garbage is collected,
+//   unless the full disk is the data disk and the repository is in S3.
+// - After a failure without pruning, the new objects stay in the repository for the next attempt to use.
 [[nodiscard]] BackupAttemptResult run_backup_attempt(const BackupAttempt& attempt,
                                                      const std::stop_token& stop);
 // Like the function above, but writes to `access` instead of the store that the settings describe.

@@ -27,7 +27,8 @@ constexpr std::array<DurationUnit, 5> kDurationUnits{{{"seconds", "secs", std::c
                                                       {"days", "daily", std::chrono::days(1)},
                                                       {"weeks", "weekly", std::chrono::weeks(1)}}};
 
-// Removes the longest run of the given characters from the front of `text`, and returns it.
+// Removes the longest run of the given characters from the front of `text`, and returns the run. Also trims
+// the white space around the rest of `text`.
 std::string_view take_run_of(std::string_view characters, std::string_view& text) {
   const std::string_view run = text.substr(0, text.find_first_not_of(characters));
   text = base::trimmed(text.substr(run.size()));

@@ -170,8 +170,8 @@ class BackupTask::Scheduler {
     return now_unix_s - watched_since_unix_s_;
   }
 
-  // Returns true if this node made the last good backup, and its `backup-to` has changed since. A backup is
-  // then due at once, unless a backup attempt has failed meanwhile and its retry delay applies.
+  // Returns true if this node made the last good backup and its `backup-to` has changed since, which makes a
+  // backup due at once. Returns false after a failed backup attempt, so that the retry delay applies.
   [[nodiscard]] bool has_location_changed(const BackupRecord& record, base::NodeId self) const {
     return record.failures == 0 && !record.places.empty() && record.places.front().place.node == self &&
            record.places.front().place.location != recordable_text(settings_->repository.location);

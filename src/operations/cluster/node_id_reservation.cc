@@ -11,7 +11,7 @@ namespace {
 
 // The name of the cluster record that holds the highest reserved id, in decimal.
 constexpr std::string_view kReservedIdRecord = "node-id/highest-reserved";
-// How often a reservation is tried if its compare-and-set conflicts. Each conflict means that another
+// How many times a reservation is tried if its compare-and-set conflicts. Each conflict means that another
 // reservation succeeded, so this many concurrent reservations all succeed.
 constexpr int kMaxReservationAttempts = 64;
 

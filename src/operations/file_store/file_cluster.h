@@ -26,19 +26,22 @@ class FileCluster {
   [[nodiscard]] virtual std::int64_t now_unix_s() = 0;
   // Reads a monotonic clock, which does not jump when the time of day is set.
   [[nodiscard]] virtual std::chrono::steady_clock::time_point steady_now() = 0;
-  // The result must also differ between two copies of a running process, so it cannot come from a seed.
+  // Two copies of a running process, such as those in a cloned virtual machine, must get different numbers.
+  // The result therefore cannot come from a seeded generator.
   [[nodiscard]] virtual std::uint64_t random_number() = 0;
-  // Whether the cluster may change the file store. False in a rehearsal (see RestoreGuard).
+  // Whether the cluster may change the file store. False in a rehearsal, and while this node cannot read its
+  // state (see RestoreGuard).
   [[nodiscard]] virtual bool may_act() = 0;
 
   [[nodiscard]] virtual base::Result<node::FileStorageView> read_view(node::ReadMode mode) = 0;
-  // Reads the chunks of one or more buckets from the state, starting at `first_bucket`. It is linearizable.
+  // Reads the chunks of one or more buckets from the state, starting at `first_bucket`, with a linearizable
+  // read.
   [[nodiscard]] virtual base::Result<node::ChunkRange> read_range(unsigned first_bucket) = 0;
   // Returns the id of a file that contains the chunk, or none.
   [[nodiscard]] virtual chat::FileId file_with_chunk(const base::BlobHash& hash) = 0;
   // Stores `view.record` if the stored record still has `view.version`.
   [[nodiscard]] virtual base::Result<void> write(const node::FileStorageView& view) = 0;
-  // Reads the record of the cluster's claims. It is linearizable.
+  // Reads the record of the cluster's claims, with a linearizable read.
   [[nodiscard]] virtual base::Result<ClaimsRecord> read_claims() = 0;
   // Stores `record.claims` if the stored record still has `record.version`, and returns the new version.
   [[nodiscard]] virtual base::Result<base::Position> write_claims(const ClaimsRecord& record) = 0;

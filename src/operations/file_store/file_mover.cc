@@ -101,8 +101,9 @@ FileMover::Step FileMover::step() {
   if (view->record.phase == FilePhase::on_nodes) {
     guard_.forget_fork();
   } else if (const auto store = open_(view->record)) {
-    // A failure must not hold up a move, for example away from a full store. The guard retries later, and a
-    // deletion makes its own claim and checks.
+    // A failure of maintain() is ignored, because it must not hold up a move, for example away from a full
+    // store. That is safe: the guard retries later, and the GarbageCollector makes a claim and checks for
+    // foreign claims before it deletes anything.
     std::ignore = guard_.maintain(*store, view->position);
   }
   const MemberReports reports = cluster_.ask_members({});
@@ -224,8 +225,8 @@ base::Result<void> FileMover::copy_out(const ChunkStore& store, const base::Refe
     return std::unexpected(data.error());
   }
   if (!chunk.is_stored) {
-    // The upload is unfinished. If it later stores the chunk only on the nodes, they upload the chunk to the
-    // store before they delete their copies.
+    // The upload is unfinished. If the uploader later stores the chunk only on the nodes, the nodes upload
+    // the chunk to the store before they delete their copies.
     return {};
   }
   if (local.error().code != base::Code::data_loss) {

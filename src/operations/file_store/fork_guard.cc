@@ -30,8 +30,9 @@ base::Result<void> ForkGuard::maintain(const ChunkStore& store, base::Position p
   if (!survey) {
     return std::unexpected(survey.error());
   }
-  // A foreign claim with a higher number needs a response even from an idle cluster, because the other
-  // history may know all claims of this one, or regard them as outdated.
+  // Even an idle cluster makes a new claim if a foreign claim has a higher number than its own. Otherwise the
+  // other history might not notice the fork: it may have all of this history's claims in its own record, or
+  // ignore them because their numbers are too low (see kRecordedClaims).
   if ((is_claim_due && position > claimed_position_) || survey->highest_number > survey->own_number) {
     return make_claim(store, *survey);
   }
@@ -102,7 +103,8 @@ base::Result<ForkGuard::Survey> ForkGuard::survey_claims(const ChunkStore& store
 }
 
 base::Result<void> ForkGuard::make_claim(const ChunkStore& store, const Survey& survey) {
-  // After a fork, all histories adopt the highest number and stay there, so no claim becomes outdated.
+  // While a fork is known, a new claim repeats the highest number instead of raising it. Otherwise a foreign
+  // claim would in time fall kRecordedClaims behind, and be ignored.
   const Claim claim{.number = survey.highest_number + (has_found_fork_ ? 0 : 1),
                     .nonce = cluster_.random_number()};
   ClaimsRecord changed = survey.record;

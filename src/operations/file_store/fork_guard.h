@@ -34,17 +34,19 @@ class ForkGuard {
 
   explicit ForkGuard(FileCluster& cluster) : cluster_(cluster) {}
 
-  // Looks for foreign claims and makes a new claim, as far as either is due. FileMover calls this in each of
-  // its steps while the cluster uses the store. `position` is that of a recent linearizable read.
+  // Checks for foreign claims if a check is due, and makes a new claim if a claim is due. FileMover calls
+  // this in each of its steps while the cluster uses the store. `position` is the log position of a recent
+  // linearizable read, and shows whether the log has grown since the last claim.
   [[nodiscard]] base::Result<void> maintain(const ChunkStore& store, base::Position position);
 
   // Makes has_waited() begin again with a new claim.
   void restart_wait() { waiting_since_.reset(); }
-  // Makes a claim on the first call, and returns whether kResponseTime has passed since then without a
-  // foreign claim. While has_found_fork() is true, it returns false and makes no claim.
+  // Returns whether kResponseTime has passed without a foreign claim since the wait began. If no wait has
+  // begun, as after restart_wait(), the call makes a claim and begins the wait. While has_found_fork() is
+  // true, the call returns false and makes no claim.
   [[nodiscard]] base::Result<bool> has_waited(const ChunkStore& store);
-  // Returns whether the store has no foreign claim now. A deletion needs has_waited(), and then this check
-  // after the listing of the objects to delete.
+  // Returns whether the store has no foreign claim now. Before it deletes objects, the caller must get true
+  // from has_waited(), then list the objects, and then get true from this method.
   [[nodiscard]] base::Result<bool> is_sole_user(const ChunkStore& store);
 
   // Whether the last check found a foreign claim.

@@ -19,7 +19,8 @@ bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& object
     return false;
   }
   // The object is at or below the deletion fence, so its upload was in the log before `range` was read. If
-  // `range` lacks the chunk, no file uses it any more. An object is also unused if a newer one replaces it.
+  // `range` lacks the chunk, no file uses it any more. An object is also unused if it is not the chunk's
+  // newest object, and the newest object has the right size.
   const auto chunk = node::find_chunk(range, object.hash);
   const auto newest = newest_object(objects, object.hash);
   return !chunk || (newest != object && newest->size_bytes == chunk->size_bytes);
@@ -46,7 +47,8 @@ base::Result<bool> GarbageCollector::delete_unused_objects(const node::FileStora
   if (!has_waited || !*has_waited) {
     return has_waited;
   }
-  // This check only saves reading the state every second for as long as a member is down.
+  // This early check is only an optimization, and is repeated below. It avoids reading the state every second
+  // while a member is down or making a backup.
   if (was_postponed_by_backup_ && may_be_making_backup()) {
     return false;
   }

@@ -12,8 +12,10 @@ class StoreCheck {
  public:
   explicit StoreCheck(FileCluster& cluster) : cluster_(cluster) {}
 
-  // Continues the check for `position` until it is finished or the time `pause_at` has come, and returns its
-  // progress. A higher position than in the last call starts a new check.
+  // Continues the check until it is finished or the time `pause_at` has come, and returns its progress.
+  // `position` only identifies the check: a higher value than in all earlier calls starts a new check, and
+  // any other value continues the current check. The check does not read the state at that position. Each
+  // call reads the current state for the buckets that it visits.
   [[nodiscard]] base::Result<blobs::ScrubReport> advance(const OpenStore& open, base::Position position,
                                                          node::Deadline pause_at);
 

@@ -30,7 +30,7 @@ class DeliveryMonitor {
 
   [[nodiscard]] service::DeliveryMetrics metrics() const;
   // Returns the data from which `parley cluster doctor` derives its findings about delivery. The caller must
-  // fill in the members about keys, restores and the contact.
+  // fill in the fields `keys`, `is_rehearsal` and `has_placeholder_contact`.
   [[nodiscard]] health::DeliveryState state() const;
 
  private:
@@ -42,7 +42,7 @@ class DeliveryMonitor {
   const DeliveryHistory& history_;
   mutable std::mutex mutex_;  // Guards the members below.
   delivery::Stats stats_;
-  // The totals since the node started. The members that describe the present, such as `queued`, are not set
+  // The totals since the node started. The fields that describe the present, such as `queued`, are not set
   // here.
   service::DeliveryMetrics totals_;
   // The failed pushes and the dropped messages that no log line has reported yet.

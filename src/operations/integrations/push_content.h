@@ -22,7 +22,7 @@ inline constexpr std::string_view kOutdatedSubscription =
 // If this node does not know that zone, they apply in the device's zone, or failing that in UTC.
 [[nodiscard]] bool is_quiet_time(const chat::DuePush& push, std::int64_t now_unix_s);
 
-// The title follows that of the notifications that an open tab shows (web/src/model/notifier.ts).
+// The title has the same form as in the notifications that an open tab shows (web/src/model/notifier.ts).
 [[nodiscard]] web_push::Notification notification_for(const chat::DuePush& push);
 [[nodiscard]] web_push::Notification test_notification_for(const chat::PushTarget& target);
 

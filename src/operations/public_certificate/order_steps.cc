@@ -234,10 +234,12 @@ void download_certificate(StepContext& context, const acme::Order& order) {
   }
 }
 
-// Handles a failure to fetch the order: retries later, or drops the order if the server refuses it. An order
-// that may have been finalized is kept until it is an hour old, because any refusal except
-// "accountDoesNotExist" may be temporary. If such an order is dropped, it counts towards the rate limit,
-// because its certificate may have been issued.
+// Handles a failure to fetch the order. Unless the server refused the request, the fetch is retried later.
+// After a refusal:
+// - An order that cannot have been finalized is dropped.
+// - An order that may have been finalized is retried until it is an hour old, because the refusal may be
+//   temporary. Only "accountDoesNotExist" drops it sooner. The dropped order counts towards the rate limit,
+//   because its certificate may have been issued.
 void handle_unfetchable_order(StepContext& context, const acme::Error& error) {
   const bool may_be_issued = !context.state.order.key_pem.empty();
   const bool is_refused = error.is_refusal() || error.http_status == 404;

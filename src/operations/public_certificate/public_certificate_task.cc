@@ -162,7 +162,7 @@ bool PublicCertificateTask::save(const State& state, const public_certificate::V
     return written.has_value();
   }
   // The State could not be saved, so its backoff cannot slow down the requests to the ACME server. Pause this
-  // node instead, twice as long after each failed save, up to a limit.
+  // node instead. If it has sent such requests, the pause doubles with each failed save, up to a limit.
   constexpr unsigned kMaxDoublings = 8;
   const bool has_sent_requests = session_.directory.has_value() || !state.backoff.error.empty();
   pause(has_sent_requests ? std::int64_t{1} << std::min(failed_saves_++, kMaxDoublings) : 1);
@@ -203,10 +203,10 @@ std::string PublicCertificateTask::obstacle(const State& state) const {
     return save_error_;
   }
   constexpr std::int64_t kStalled_s = 120;
-  // Report a stall only outside a backoff. A backoff applies only to the settings under which it began, so
-  // that a corrected setting is tried at once. A node whose settings differ from the leader's, for example in
-  // the proxy, therefore considers the next step overdue during the backoff. That node should report the
-  // error that caused the backoff, not a stall.
+  // Report a stall only after the stored retry time. Before that time, `stalled_s()` can grow on a node whose
+  // settings differ from the leader's, for example in the proxy: such a node ignores the backoff (see
+  // Backoff::settings_hash), and so considers the next step due. That node should report the error that
+  // caused the backoff, not a stall.
   if (stalled_s() > kStalled_s && state.backoff.retry_unix_s <= cluster_.now_unix_s()) {
     return "The work on the certificate has made no progress for over two minutes. Check that a majority of "
            "the nodes is running and has free disk space, and that every node runs this release. If so, the "

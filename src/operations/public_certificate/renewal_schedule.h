@@ -36,7 +36,8 @@ enum class Step : std::uint8_t {
 // Returns the earliest time for the next order, or for the next request of the order in progress.
 [[nodiscard]] std::int64_t next_attempt_time(const State& state, const Situation& situation);
 // Let's Encrypt issues at most five certificates a week for a domain. Returns the earliest time at which this
-// limit allows another order. If no wait is needed, the result is 0 or a time that has passed.
+// limit allows another order (see also RateHistory::last_lifetime_s). If no wait is needed, the result is 0
+// or a time that has passed.
 [[nodiscard]] std::int64_t certificate_limit_end(const RateHistory& history, std::int64_t now_unix_s);
 
 // These functions update the backoff and the rate history. `error` is a message for the operator.

@@ -25,7 +25,7 @@ void read_with_session(Service::State& service, const chat::SessionHash& session
                        bool stale, SessionQuery query, std::move_only_function<void(base::Error)> on_error);
 
 using Query = std::move_only_function<void(chat::Reader& reader, const node::AsOf& as_of)>;
-// Runs `query` without requiring a token.
+// Runs `query` without requiring a token. If `stale` is true, reads the local state without a read barrier.
 void read_unauthenticated(const CallBasePtr& call, bool stale, Query query);
 // Runs `query` linearizably if the caller is the operator, or is an admin in that same read snapshot.
 void read_as_admin(const CallBasePtr& call, Query query);

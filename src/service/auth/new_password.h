@@ -10,7 +10,8 @@
 
 namespace parley::service {
 
-// Checks the password's length, and rejects a password that the zxcvbn estimator finds easy to guess.
+// Checks the password's length, and rejects a password of at most 20 bytes that the zxcvbn estimator finds
+// easy to guess. A longer password is not estimated.
 [[nodiscard]] base::Result<void> check_new_password(const std::string& password, std::string_view field);
 
 using PasswordHashCallback = std::move_only_function<void(std::string hash)>;

@@ -2,7 +2,8 @@
 //
 // The slow hash runs in the PasswordPool, outside any read snapshot. The command therefore carries the
 // version of the password that was verified, and the state machine refuses the command if the password has
-// changed since (rule 4). A wrong password is recorded in the log before the caller gets the error (rule 18).
+// changed since (rule 4). A wrong password is recorded in the log before the caller gets the error (rule 18),
+// unless the cluster's state format is too old to count failed logins.
 //
 // The functions may be called on any thread. Internal to src/service.
 #pragma once
@@ -37,12 +38,14 @@ void open_session(const CallBasePtr& call, chat::LoginNameKey name, FindCredenti
 struct PasswordWrite {
   std::string password;
   // Builds the command, given the version of the password that was verified. It is also called once before
-  // any check, with an empty version. That command is used only to look up a stored result, so that a retry
-  // gets its original answer even if the token or the password is no longer valid (rule 5).
+  // the password is checked, with an empty version. The command from that first call is used only to look up
+  // a stored result, so that a retry gets its original result even if the token or the password is no longer
+  // valid (rule 5).
   std::function<chat::Command(const chat::Principal&, chat::PasswordVersion,
                               const std::optional<chat::Origin>&)>
       make_command;
-  // Optional. Completes the command after the password check, for example by hashing a new password.
+  // Optional. Completes the command after the password check, for example by hashing a new password. It also
+  // runs after a wrong password, unless the state format is too old to count failed logins.
   std::move_only_function<void(chat::Command, std::move_only_function<void(chat::Command)>)> prepare;
   WriteCallback on_success;
 };

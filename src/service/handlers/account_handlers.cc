@@ -31,8 +31,9 @@ void respond_account_created(const CreateAccountCall& call, const std::string& t
 }
 
 // Handles a CreateAccount whose request id has already created the account (rule 5). A caller with the
-// account's password gets a new session and the original position. Any other caller gets REQUEST_ID_REUSED,
-// and learns nothing about the first request.
+// account's password gets a new session and the original position, or an error that asks for a login if the
+// account needs a second factor. A caller with another password gets REQUEST_ID_REUSED, and learns nothing
+// about the first request.
 void handle_create_retry(const CreateAccountCall& call, const chat::CommandResult& first) {
   auto account = std::make_shared<chat::Account>();
   auto find_credentials = [id = first.account, account](chat::Reader& reader) {

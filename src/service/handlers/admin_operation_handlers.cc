@@ -26,8 +26,8 @@ base::Error outcome_not_seen_error() {
 }
 
 // Rewrites the refusal of a forwarded admin operation, so that the message tells the operator what to do. The
-// call forwarder's own messages are written for other calls, which a node forwards only when its state is
-// unusable.
+// messages of ChatNode::call_leader() do not fit here: they assume that the call was forwarded because of an
+// unusable state.
 base::Error translate_forwarding_error(base::Error error) {
   if (error.node_problem == base::NodeProblem::no_leader || error.reason == "DEADLINE_EXCEEDED") {
     return base::refused(base::Code::unavailable, "NO_LEADER",
@@ -162,7 +162,7 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
     } else if (node::is_state_broken(leader_response.error()) &&
                leader_response.error().outcome == base::Outcome::refused &&
                !std::exchange(has_retried_as_leader_, true)) {
-      // The call forwarder returns this error if this node has itself become the leader in the meantime.
+      // ChatNode::call_leader() returns this error if this node has itself become the leader in the meantime.
       // Start again, so that the operation runs here.
       begin();
     } else if (leader_response.error().outcome == base::Outcome::unknown) {

@@ -66,10 +66,10 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
     // may carry resolved mentions only if state format 5 is usable: either the state has reached that format,
     // or all members report that they support it.
     //
-    // The cached format may be out of date, because after a restart it is 1 until a read updates it. If the
-    // cached format is below 2 (`teams`), require_format() updates it by reading the state. Requiring format
-    // 2 rejects no valid call, because room messages and edits need that format anyway. Requiring format 5
-    // would reject valid calls in an older cluster.
+    // Service::State::format may be out of date, because after a restart it is 1 until a read updates it.
+    // While it is below 2 (`teams`), require_format() updates it by reading the state. The call below
+    // requires only format 2, which room messages and edits need anyway. Requiring format 5 would reject
+    // valid calls in an older cluster.
     require_format(call_, chat::StateFormat::teams, [self = shared_from_this(), permit] {
       is_format_usable(*self->call_, chat::StateFormat::fifth) ? self->parse_later(permit) : self->propose_();
     });

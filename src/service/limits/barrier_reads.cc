@@ -7,9 +7,9 @@
 namespace parley::service {
 namespace {
 
-// Limits how many reads can wait for the next batch, which also retries the reads of a batch that timed out.
-// The limit keeps batches small, because all queries of a batch run in one read snapshot, which must not stay
-// open for long.
+// Limits how many new reads can wait for the next batch. The reads that are retried after their batch has
+// timed out join the next batch too, and do not count here. Batches must stay small, because all queries of a
+// batch run in one read snapshot, which must not stay open for long.
 constexpr std::size_t kMaxWaiting = 4'096;
 // The longest timeout that a batch gets. It is short because the deadlines of waiting reads are checked only
 // when a batch ends.

@@ -1,7 +1,7 @@
-// BarrierReads batches the linearizable reads that the service makes for callers who are not authenticated
-// yet, such as the check before an unknown token is refused (docs/api.md, "Tokens"). Only one such read is in
-// flight per node, however many callers there are. Callers that arrive meanwhile share the next read, which
-// starts after their arrival and is therefore linearizable for them too.
+// BarrierReads batches the linearizable reads that the service makes without a confirmed session, such as the
+// reads of a login or of the operator, and the check before an unknown token is refused (docs/api.md,
+// "Tokens"). Only one such read is in flight per node, however many callers there are. Callers that arrive
+// meanwhile share the next read, which starts after their arrival and is therefore linearizable for them too.
 //
 // Thread-safe. The read in flight keeps this object alive. Internal to src/service.
 #pragma once

@@ -55,7 +55,8 @@ class ResponseCharge {
   // increase leaves the budget exhausted. The charge is raised in either case.
   [[nodiscard]] inline bool raise_to(std::size_t bytes);
   // Raises the charge to `bytes`, for data that a stream is about to write. Returns false, and leaves the
-  // charge unchanged, if one stream may not hold that much.
+  // charge unchanged, if `bytes` exceeds what a single stream may hold now (see
+  // ResponseBudget::try_charge_queued()).
   [[nodiscard]] inline bool raise_queued_to(std::size_t bytes);
 
  private:
@@ -97,12 +98,16 @@ class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
   }
 
   // Charges a response for a stream whose queue already has `held_bytes`. Returns nullopt if it does not fit.
-  // `shared_bytes` is a part that other streams share. It is not charged, but counts towards the limit.
+  // `shared_bytes` is the size of a further part of the response, which other streams share. That part is not
+  // charged here, but counts towards what this stream holds.
   //
-  // Beyond its share of the reserve, a stream may hold only a sixteenth of the free budget. As the budget
-  // fills, the streams that hold the most are therefore cut off first, and memory remains for the others. For
-  // the same reason, the last quarter of the reserve is only for streams with an empty queue. While that
-  // quarter is in use, a stream that holds more than kGuaranteedStreamBytes is cut off at its next heartbeat.
+  // The response fits if the stream would then hold no more than one of these amounts:
+  // - kGuaranteedStreamBytes.
+  // - A sixteenth of the free budget. As the budget fills, the streams that hold the most are therefore cut
+  //   off first, and memory remains for the others.
+  // - kStreamShareOfReserveBytes, while the reserve has space. The last quarter of the reserve is only for
+  //   streams with an empty queue. While that quarter is in use, a stream that already holds more than
+  //   kGuaranteedStreamBytes is cut off at its next response, which may be a heartbeat.
   [[nodiscard]] std::optional<ResponseCharge> try_charge_queued(std::size_t size_bytes,
                                                                 std::size_t held_bytes,
                                                                 std::size_t shared_bytes = 0) {

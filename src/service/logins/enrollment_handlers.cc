@@ -150,8 +150,8 @@ void refuse_unless_already_added(const AddFactorCall& call, const chat::AddSecon
   });
 }
 
-// Checks that the login, the enrollment and the app's code are valid now, and proposes the command. `account`
-// is the result of find_enrolling_account().
+// Checks that the login, the enrollment and, for an authenticator app, its code are valid now, and proposes
+// the command. `account` is the result of find_enrolling_account().
 void propose_factor_if_current(const AddFactorCall& call, chat::AddSecondFactor command,
                                const base::Result<chat::AccountId>& account, const Enrollment& enrollment) {
   if (!account || account->value() != enrollment.account() ||
@@ -255,8 +255,8 @@ void begin_enrollment(const CallPtr<v1::BeginEnrollmentRequest, v1::BeginEnrollm
                                              chat_info->name.empty() ? "Parley" : chat_info->name,
                                              methods->account.name));
     response.set_passkey_challenge(enrollment.passkey_challenge());
-    // An authenticator replaces a passkey that has the same host and user id. The creation time keeps the ids
-    // of two chats on one host apart.
+    // An authenticator replaces a passkey that has the same host and user id. Two chats on one host can use
+    // the same account id, so the user id also contains the account's creation time.
     response.set_passkey_user_id(std::to_string(account->value()) + "-" +
                                  std::to_string(methods->account.created_at_unix_ms));
     add_passkey_ids(*methods, *response.mutable_passkey_ids());

@@ -54,12 +54,14 @@ void fill_session(const chat::NewToken& token, const chat::CommandResult& result
                                                                               chat::Reader& reader,
                                                                               const chat::NewToken& token);
 
-// Returns the 30-second step of `code` if the code is correct now.
+// If `code` from an authenticator app is correct now, returns the number of the 30-second period for which
+// the app generated it.
 [[nodiscard]] std::optional<std::uint32_t> match_current_totp(std::string_view secret, std::string_view code);
 [[nodiscard]] base::Error passkey_rejected(const identity::Error& cause);
 void add_passkey_ids(const chat::LoginMethods& methods, google::protobuf::RepeatedPtrField<std::string>& out);
 
-// Handles a ticket that no longer exists. An earlier attempt of the same request may have used it.
+// Ends a call whose ticket no longer exists. If an earlier attempt of the same request used the ticket within
+// the last two minutes, responds with the session that it opened. Otherwise fails with LOGIN_EXPIRED.
 void respond_to_used_ticket(const auto& call, chat::Reader& reader, const chat::NewToken& token) {
   const auto session = find_opened_session(*call, reader, token);
   if (session && *session) {
