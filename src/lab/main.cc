@@ -26,8 +26,8 @@ args::Command lab_program() {
       .version = base::version()};
 }
 
-// Returns true if the command line names no command but means the one that serves the lab's web page: it is
-// empty, or begins with an option of that command.
+// Returns true if the command line is empty or begins with an option of the `page` command. The program then
+// runs that command, although the user has not named it.
 bool implies_page_command(const std::vector<std::string>& words) {
   return words.empty() || words[0].starts_with("--port") || words[0] == "--no-browser";
 }

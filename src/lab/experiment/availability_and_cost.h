@@ -1,5 +1,5 @@
-// Measures a protocol's availability and the cost of its writes. These are what the simpler protocols gain by
-// keeping fewer promises than Raft. Thread-safe.
+// Measures a protocol's availability and the cost of its writes. These two measures show what the simpler
+// protocols gain in return for keeping fewer promises than Raft. Thread-safe.
 #pragma once
 
 #include <array>

@@ -160,7 +160,8 @@ std::expected<ClusterState, Problem> ClusterModel::take(const ClusterState& befo
   return state;
 }
 
-// Simplifies a message in the receiver's inbox, so that the search has fewer distinct states. Returns:
+// Simplifies a message in the receiver's inbox, so that the search has fewer distinct states. `term` is the
+// result of open_term(), not the term of the message or the receiver. Returns:
 // - `id`, if the message still matters;
 // - one fixed message per sender and receiver, if the message is an append or heartbeat of a past term;
 // - nullopt, if the message can be dropped.

@@ -57,8 +57,9 @@ class ModelNode {
   ModelNode(const Bounds& bounds, NodeIndex index);
 
   // Returns the result of applying `event` to a copy of this node. Returns nullopt if the event cannot happen
-  // in this state, if another event covers it, or if it would exceed the bound on terms or heartbeats.
-  // ClusterModel enforces the bounds that count events in the whole run.
+  // in this state, if it would exceed the bound on terms or heartbeats, or if it is a receive_after_lease
+  // event that a plain receive event makes redundant. ClusterModel enforces the bounds that count events in
+  // the whole run.
   [[nodiscard]] std::optional<NodeStep> step(const Event& event) const;
 
   [[nodiscard]] const raft::Core& core() const { return core_; }
@@ -67,8 +68,8 @@ class ModelNode {
 
  private:
   [[nodiscard]] bool is_possible(const Event& event) const;
-  // Returns false if the core refuses a command or a membership change, or if another event covers this one
-  // (see receive_after_lease()).
+  // Returns false if the core refuses a command or a membership change, or if receive_after_lease() finds the
+  // event redundant.
   [[nodiscard]] bool apply(const Event& event);
   void expire_lease();
   void time_out();

@@ -75,8 +75,8 @@ class BreadthFirstSearch {
     record_outcomes(state);
   }
 
-  // Records the state's outcome under every permutation in the Symmetry, so that the number of outcomes is
-  // the same with and without symmetry reduction.
+  // Records the outcomes of the three nodes (see OutcomeId) under every permutation in the Symmetry, so that
+  // the number of outcomes is the same with and without symmetry reduction.
   void record_outcomes(const ClusterState& state) {
     const NodeTable& nodes = model_.nodes();
     for (std::size_t p = 0; p < model_.symmetry().size(); ++p) {

@@ -20,8 +20,8 @@ constexpr int kDeadPeerTimeout_ms = 3000;
 constexpr int kKeepAliveInterval_s = 1;
 
 // Makes the kernel close the connection soon after the other machine becomes unreachable. Otherwise TCP's
-// exponential back-off would keep the connection silent for minutes after a partition has healed. The
-// connection also works without these options, so errors are ignored.
+// exponential back-off would keep the connection silent for minutes after a partition has healed. Also
+// disables Nagle's algorithm. The connection works without these options, so errors are ignored.
 void tune_socket(int socket) {
   const auto set = [socket](int level, int name, int value) {
     ::setsockopt(socket, level, name, &value, sizeof value);

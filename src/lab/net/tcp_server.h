@@ -16,9 +16,11 @@ namespace parley::lab {
 
 struct ServerSettings {
   ServerId self;
-  ServerList servers;                 // Includes `self`.
-  std::optional<base::Address> join;  // A running server. Its cluster's members are added to `servers`.
-  base::Address listen;               // The address to listen on. Its host must be an IP address, not a name.
+  ServerList servers;  // Includes `self`.
+  // If set, this server joins the cluster of the running server at this address. The other servers are then
+  // taken from that cluster, or from the data folder after a restart, and not from `servers`.
+  std::optional<base::Address> join;
+  base::Address listen;  // The address to listen on. Its host must be an IP address, not a name.
   std::filesystem::path data_folder;
   Duration call_timeout = kCallTimeout;
 

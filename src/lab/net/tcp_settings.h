@@ -15,8 +15,8 @@ struct TcpSettings {
   ServerList servers;
   Duration call_timeout = kCallTimeout;
 
-  // Receives the events that the protocol reports with Environment::note(). The texts of both callbacks may
-  // quote what another process sent, so escape them before printing.
+  // Receives the events that the protocol reports with Environment::note(). The texts that `on_note` and
+  // `on_problem` receive may quote what another process sent, so escape them before printing.
   std::function<void(std::string_view phrase)> on_note;
   // Reports why a server is unusable, for example because it runs another protocol. A server that is merely
   // down is not reported. If consecutive attempts to connect to a server meet the same problem, only the

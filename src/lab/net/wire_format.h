@@ -5,7 +5,7 @@
 //   {"protocol":"bully","server":2,"servers":"1=127.0.0.1:7601,2=127.0.0.1:7602"}
 // The caller then sends requests. A reply repeats the request's call number, and a request without a call
 // number gets no reply:
-//   {"call":7,"fields":{"from":1},"type":"Heartbeat"}
+//   {"call":7,"fields":{"after":3},"type":"GetCommits"}
 #pragma once
 
 #include <cstdint>

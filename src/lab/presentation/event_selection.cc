@@ -10,11 +10,13 @@
 namespace parley::lab {
 namespace {
 
-// The indexes in RunRecord::events of a group of similar events within one step: either notes with the same
-// node and text, or messages with the same sender, receiver, type and outcome (delivered or lost).
+// The indexes in RunRecord::events of a group of similar events within one step. A group holds either network
+// messages or notes. A note is a phrase that a protocol reports with Environment::note(), such as "starts an
+// election". event_selection.h defines which events are similar.
 using Repetitions = std::vector<std::size_t>;
 
-// Removes the election term from a note, so that notes that differ only in their term are grouped together.
+// Returns the part of a note's phrase before " term ", or the whole phrase if it lacks that word. Notes that
+// differ only in their Raft term then fall into the same group.
 std::string without_term(const std::string& phrase) { return phrase.substr(0, phrase.find(" term ")); }
 
 // Hides most events of the final reads, which the simulator makes in the epilogue after the schedule's last

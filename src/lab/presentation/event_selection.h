@@ -3,8 +3,11 @@
 //
 // Network messages are similar if they belong to the same step and have the same sender, receiver, type and
 // outcome (delivered or lost). A request is never similar to a reply. The contents are not compared, so
-// similar messages need not be retransmissions. Notes are similar if they belong to the same step and have
-// the same node and text, apart from a Raft term at the end of the text.
+// similar messages need not be retransmissions.
+//
+// A note is a phrase that a protocol reports with Environment::note(), such as "starts an election". Notes
+// are similar if they belong to the same step and have the same node and text, apart from a Raft term at the
+// end of the text.
 #pragma once
 
 #include <cstdint>
@@ -16,14 +19,17 @@ namespace parley::lab {
 
 enum class Visibility : std::uint8_t {
   drawn,
-  // The event is in a group of similar messages, and is neither the group's first message nor, if the
-  // messages were delivered, its last. The diagram calls these "repeated messages". It shows their number for
-  // each step, and also a sample if many of them were delivered.
+  // The diagram only counts the event, as one of its step's "repeated messages". This applies to all but the
+  // first and last of a group of similar delivered messages, and to all but the first of a group of similar
+  // lost messages. If many of a step's repeated messages were delivered, the diagram also draws a sample of
+  // them.
   summarized,
-  // The diagram leaves the event out. This applies to periodic messages such as heartbeats, and to all but
-  // the first and last of a group of similar notes. It also applies to the reads that the simulator makes at
-  // the end of a run, and to all network messages once those reads have begun. Of the results of those reads,
-  // the diagram draws the first, and any that differs from the one before it.
+  // The diagram leaves the event out. This applies to:
+  // - periodic messages, such as heartbeats;
+  // - all but the first and last of a group of similar notes;
+  // - the start of each read at the end of a run (in the epilogue, see RunRecord::steps), and all network
+  //   messages after the first such read has started;
+  // - the result of such a read, if it equals the result of the previous one.
   omitted
 };
 

@@ -54,8 +54,9 @@ class CommitLog {
   }
 
  private:
-  // A write can arrive twice, from the client and from another server's log. If the write is already in this
-  // log, returns the stored response instead of executing the write again.
+  // Executes a write and adds it to this log. A write that the chat refuses is added only if
+  // `even_if_refused` is set. A write can arrive twice, from the client and from another server's log. If the
+  // write is already in this log, returns the stored response instead of executing the write again.
   Response commit(const Execute& call, bool even_if_refused) {
     const std::string request = typed_json::format(call);
     if (const auto earlier = response_to(request)) return parse_response(*earlier).value();
@@ -167,9 +168,9 @@ class BullyReplica final : public Replica {
     rpc::call<Alive>(environment_, rival, Heartbeat{}, unless_outdated(on_reply));
   }
 
-  // Starts an election or, if one is running, schedules another for the first tick after it. An election is
-  // also how the servers exchange their commits. The running one may already have passed that step, and would
-  // then miss the commits of the server that prompted this request.
+  // Starts an election. If an election is already running, schedules another for the first tick after its
+  // end. The servers exchange their commits during an election, and the running election may be past that
+  // exchange. It would then miss the commits of the server that prompted this call.
   void request_election() {
     if (is_electing_) {
       needs_another_election_ = true;

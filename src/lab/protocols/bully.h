@@ -17,8 +17,8 @@ namespace parley::lab::bully {
 
 enum class Ranking : std::uint8_t {
   highest_id,
-  // The server with the highest Commit::id leads, and the server id breaks ties. This design was rejected,
-  // because it causes endless elections.
+  // The server with the highest Commit::id leads, and the server id breaks ties. This ranking causes endless
+  // elections, so the lab runs it only on request, as "bully-latest-commit".
   latest_commit,
 };
 

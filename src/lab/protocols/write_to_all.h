@@ -1,6 +1,6 @@
 // Write to all, with state transfer. There is no leader. The server that receives a write applies it and
 // forwards it to every other replica. A server that starts replaces its data with a snapshot from a live
-// server. docs/lab/designs.md specifies the design.
+// server, or keeps its data if it reaches none. docs/lab/designs.md specifies the design.
 #pragma once
 
 #include <cstdint>
@@ -34,10 +34,10 @@ struct Execute {
 };
 PARLEY_LAB_JSON(Execute, request)
 
-// A write that the sender has applied. The reply is rpc::Ack.
+// Carries a write that the sending server has already applied. The reply is rpc::Ack.
 struct Forward {
   Request request;
-  std::int64_t message_id = 0;  // The sender's number for the message, if the write is a SendMessage.
+  std::int64_t message_id = 0;  // For a SendMessage, the id that the forwarding server gave the message.
 };
 PARLEY_LAB_JSON(Forward, request, message_id)
 

@@ -1,9 +1,9 @@
-// Searches for the shortest schedule under which a protocol breaks a promise.
+// Searches for a short schedule under which a protocol breaks a promise.
 //
 // The search first enumerates short schedules (schedule_enumeration.h), in the order of length. It then tries
-// random schedules and, for each promise, minimizes the first ones that break it. Of two schedules with the
-// same length it prefers the one that is easier to explain. The result does not depend on the number of
-// threads. Thread-safe.
+// random schedules. For each promise, it shortens the first random schedules that break that promise
+// (minimization.h). Of two schedules with the same length, the search prefers the one that is easier to
+// explain. The result does not depend on the number of threads. Thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -19,9 +19,9 @@ namespace parley::lab {
 
 struct SearchOptions {
   std::optional<Promise> promise;  // If empty, the search covers all promises.
-  // The search enumerates schedules with up to this many steps. It skips the longer ones once it has a
-  // counterexample for every wanted promise. The enumeration has about 250 schedules with two steps, and
-  // about 24,000 with three.
+  // The search enumerates schedules with up to this many steps. It does not go on to the next length once it
+  // has a counterexample for every promise that it covers. The enumeration has about 250 schedules with two
+  // steps, and about 24,000 with three.
   std::size_t enumerated_steps = 2;
   std::uint64_t random_schedules = 3000;
   std::uint64_t seed = 1;

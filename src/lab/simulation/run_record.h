@@ -14,7 +14,7 @@
 
 namespace parley::lab {
 
-// A message that was sent at the event's time.
+// A network message that was sent at the event's time.
 struct Transmission {
   Node from;
   Node to;
@@ -77,8 +77,9 @@ enum class Promise : std::uint8_t { nothing_lost, nothing_twice, one_order, no_s
 struct Violation {
   Promise promise = Promise::nothing_lost;
   std::string explanation;  // One or two sentences that name the messages and the nodes.
-  // The index of the event at which the promise was broken. For a lost message, that is the moment at which
-  // its last copy was overwritten or, if a copy remains, the first final read that misses it.
+  // The index of the event at which the promise was broken. For nothing_lost, that is the event that removed
+  // the message's last copy. If there is no such event, it is the end of the first final read that misses the
+  // message, or of the last request if no final read succeeded.
   std::size_t event = 0;
 };
 
