@@ -655,7 +655,8 @@ TEST_F(BackupCopyTest, CancelledCopyIsRemovedAndOtherErrorsAreNotRetried) {
   expect_backup_succeeds();
 }
 
-// A scheduled backup reacts to a full disk by deleting expired backups, so it must be able to recognize one.
+// If the data disk is full, a scheduled backup to a folder deletes expired backups, because that folder may
+// be on the same disk. A failed copy must therefore report whether a full disk was the cause.
 TEST_F(BackupCopyTest, ReportsAFullDiskWhetherACheckOrAFailedWriteFindsIt) {
   after_request_ = [this] { finish_running_copy(); };
   ports_.space_error = "not enough disk space";

@@ -76,8 +76,9 @@ TEST(StateVerdict, AllStatesAreDisputedWithoutMajority) {
   EXPECT_EQ(verdicts_for({kCorrect, kDiverged}, voters(2)), (Matches{disputed, disputed}));
 }
 
-// Two voters cannot outvote each other, but the wrong one can still be identified. Both have the same
-// incremental hash, and only the second node's recomputed hash differs from it.
+// Neither of two voters has a majority, but the voter with the changed row can still be identified. Both
+// voters report the same incremental hash, and only the second voter's recomputed hash differs from that
+// hash.
 TEST(StateVerdict, IdentifiesChangedRowAmongTwoVoters) {
   EXPECT_EQ(verdicts_for({kCorrect, kRowChanged}, voters(2)), (Matches{same, differs}));
 }

@@ -242,9 +242,9 @@ bool is_healthy_voter(TestCluster& cluster, std::uint32_t id) {
 }
 
 // Scenario J1 of tests/scenarios.md. Message X is stored on the leader and on one follower, while the other
-// follower lags. The leader is killed, and the first follower is wiped and restarted with the same options.
-// It must not vote in place of its old incarnation, because the lagging node could then be elected without X.
-// It joins as a new member once the old leader is back.
+// follower lags. The leader is killed, and the follower that stored X is wiped and restarted with the same
+// options. The wiped node must not vote in place of its old incarnation, because the lagging node could then
+// be elected without X. The wiped node joins as a new member once the old leader is back.
 TEST(Failover, J1AWipedNodeDoesNotVoteAndNothingIsLost) {
   TestCluster cluster(3);
   const TestUser anna = start_with_user(cluster);

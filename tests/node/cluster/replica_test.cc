@@ -24,7 +24,8 @@ using ::testing::SizeIs;
 
 constexpr std::size_t kMaxPeerMessages = 4;
 
-// Accepts every outgoing message, and records the forward ids of forwarded writes and of replies to them.
+// Accepts every outgoing message, and records the forward ids of forwarded writes and of replies to them. A
+// forward id is the number that matches a reply to its write.
 class FakeTransport final : public Transport {
  public:
   void start(Hello hello, PeerHandler& handler) override {

@@ -380,7 +380,8 @@ TEST_F(WriteForwarderTest, RateLimitedIsUnknownIfEarlierAttemptMayHaveHappened) 
   EXPECT_EQ((*answer)->error().reason, "RATE_LIMITED");
 }
 
-// The limit on failed logins can lapse before a delayed earlier attempt is executed, which then succeeds.
+// A refusal for too many failed logins is temporary. An earlier attempt of the same write may be delayed
+// until logins are allowed again, and may then succeed.
 TEST_F(WriteForwarderTest, TooManyFailedLoginsIsUnknownIfEarlierAttemptMayHaveHappened) {
   chat::CommandResult blocked = result(7);
   blocked.verdict = chat::Verdict::too_many_failed_logins;
@@ -457,7 +458,8 @@ TEST_F(WriteForwarderTest, RejectsForwardedBytesThatAreNotACommand) {
   EXPECT_EQ(std::get<base::Error>(replied(0).answer).code, base::Code::invalid_argument);
 }
 
-// The limit counts local and forwarded writes together. A write stops counting once its entry is committed.
+// The limit `max_proposed` counts local and forwarded writes together. A write stops counting once its entry
+// is committed.
 TEST_F(WriteForwarderTest, RefusesWritesBeyondLimitOfUncommittedProposals) {
   log_.lead(1, 5);
   WriteForwarder forwarder{log_,

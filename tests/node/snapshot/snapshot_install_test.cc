@@ -160,8 +160,8 @@ TEST_F(Snapshots, LostStateIsReplacedBySnapshot) {
   EXPECT_TRUE(has_installed_snapshot(victim));
 }
 
-// The test flips a bit in every page but the first. SQLite alone would miss most of these flips, and return
-// altered rows.
+// The test flips a bit in every page but the first. Without Parley's page checksums, SQLite would miss most
+// of these flips, and return altered rows.
 TEST_F(Snapshots, StateWithFlippedBitsIsReplacedBySnapshot) {
   constexpr std::streamoff kPageBytes = 4096;
   const std::uint32_t leader = cluster_.wait_for_leader();

@@ -123,7 +123,7 @@ TEST_F(SnapshotSenderTest, StopsPacingBeforeTheLogOutgrowsItsAllowanceForTheSnap
   EXPECT_EQ(run_loop(1, milliseconds(1), 1), 99U);
 }
 
-// A receiver rejects a snapshot by requesting the offset at its end.
+// A receiver rejects a snapshot by requesting the offset that equals the snapshot's size.
 TEST_F(SnapshotSenderTest, CreatesNewSnapshotAfterReceiverRejectsFirst) {
   create_snapshot(kGigabyte, point());
   send_request({.snapshot_id = 17, .offset_bytes = kGigabyte - 1});

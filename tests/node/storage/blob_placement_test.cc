@@ -11,8 +11,8 @@
 namespace parley::node::testing {
 namespace {
 
-// One node's BlobService and BlobPlacement. The state refers to one chunk, and a blob is written to the disk
-// only when the test asks for that.
+// Runs one node's BlobService and BlobPlacement. The state refers to one chunk. A blob reaches the disk only
+// when the test calls finish_writes().
 class BlobPlacementTest : public ::testing::Test, private blobs::Environment {
  protected:
   BlobPlacementTest() {
@@ -67,8 +67,8 @@ class BlobPlacementTest : public ::testing::Test, private blobs::Environment {
                               }};
 };
 
-// A count of zero would tell the leader that this node has freed its disk, although a blob is about to
-// appear.
+// The node must not report zero surplus blobs while a blob is still being written. The leader would conclude
+// that the node has freed its disk.
 TEST_F(BlobPlacementTest, RoundDuringAPendingWriteDoesNotReportAnEmptyDisk) {
   run_scrubber_round();
   ASSERT_EQ(placement_.surplus_blobs(), 0U);

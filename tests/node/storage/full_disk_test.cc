@@ -69,8 +69,8 @@ class FullDisk : public ::testing::Test {
     }
   }
   [[nodiscard]] bool is_full(std::uint32_t id) { return cluster_.node(id).status().is_disk_full; }
-  // Returns true once the leader knows that every disk is full, so that it will not hand over, and all nodes
-  // know that writes are refused.
+  // Returns true if every node knows that writes are refused for lack of space, and the leader sees every
+  // member's disk as full. The leader then has no node with free space to hand over to.
   [[nodiscard]] bool do_all_report_full_disks() {
     const std::vector<std::uint32_t> ids = {1, 2, 3};
     return std::ranges::all_of(ids,

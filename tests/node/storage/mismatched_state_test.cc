@@ -218,7 +218,7 @@ TEST_F(WrongState, EmptyStateMatchesAnyLog) {
 }
 
 // Applied entries are committed to the state file with a delay. So after a kill the state is normally behind
-// the log, and must not be set aside for that.
+// the log, and the node must keep using that state instead of renaming it and building a new one.
 TEST_F(WrongState, StateBehindLogAfterKillIsKept) {
   for (int i = 0; i < 3; ++i) {
     send("before the kill");

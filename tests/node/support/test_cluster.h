@@ -92,7 +92,8 @@ class TestCluster {
                                         const std::function<void(chat::Reader&)>& query,
                                         std::chrono::milliseconds deadline = std::chrono::seconds(30));
 
-  // Helpers for building common requests.
+  // Helpers for common requests. new_request() and message() only build a value, whereas make_user() creates
+  // the account through node `node_id`.
   [[nodiscard]] chat::RequestKey new_request();
   [[nodiscard]] TestUser make_user(std::uint32_t node_id, const std::string& name);
   [[nodiscard]] chat::SendMessage message(const TestUser& from, const TestUser& to, const std::string& body);

@@ -1,5 +1,5 @@
-// WatchCollector is a WatchSink that records what a watch delivers. It fails the test if a position is
-// repeated or out of order. Thread-safe.
+// WatchCollector is a WatchSink that records what a watch delivers. It fails the test if an event's position
+// is repeated, or if the position of an event or heartbeat is out of order. Thread-safe.
 #pragma once
 
 #include <gtest/gtest.h>

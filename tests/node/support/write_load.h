@@ -29,7 +29,8 @@ class WriteLoad {
   WriteLoad(const WriteLoad&) = delete;
   WriteLoad& operator=(const WriteLoad&) = delete;
   void stop();
-  // Replaces the node at `index` while the clients run. Pass null to make the clients skip that node.
+  // Replaces a node while the clients run. `index` is a position in the constructor's `nodes`, not a node id.
+  // Pass null to make the clients skip that node.
   void set_node(std::size_t index, Replica* node);
   [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
   // Call this only after stop().

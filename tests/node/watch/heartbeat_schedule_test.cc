@@ -16,7 +16,8 @@ class HeartbeatScheduleTest : public ::testing::Test {
 
   static Schedule::Time at(int time_ms) { return Schedule::Time(std::chrono::milliseconds(time_ms)); }
 
-  // Returns the watches that get a heartbeat at this time. The watch `ended` is removed after that.
+  // Returns the watches that get a heartbeat at this time. If the watch `ended` is among them, it is reported
+  // as ended, so that the schedule removes it.
   std::vector<int> due_at(int time_ms, int ended = 0) {
     std::vector<int> due;
     schedule_.send_due(at(time_ms), [&](int watch) {

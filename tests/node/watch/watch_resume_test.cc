@@ -1,5 +1,6 @@
 // Tests the replay of missed events, with a real WatchHub and state but no cluster. It checks which events a
-// resumed watch receives, and the cost when thousands of watches resume at once.
+// resumed watch receives, and the cost when thousands of watches resume at once. A scan is one pass over the
+// state's messages that serves many resumed watches. An individual replay serves only one watch.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -205,7 +206,8 @@ class WatchReplay : public ::testing::Test {
     ASSERT_TRUE(harness_.machine().commit().has_value());
   }
   // Returns what a watch from position 0 receives on a node that keeps the newest `ring_events` events in
-  // memory.
+  // memory. `individual_cost_rows` sets WatchLimits::individual_replay_cost_rows. Pass 0 to make the hub
+  // prefer an individual replay to a scan.
   std::shared_ptr<WatchCollector> replay(const User& user, std::size_t ring_events,
                                          std::size_t individual_cost_rows = 2'000) {
     StateReader reads(harness_);

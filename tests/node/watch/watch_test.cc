@@ -130,10 +130,10 @@ TEST_F(WatchTest, ResumesFromStateOfRestartedNode) {
   EXPECT_EQ(resumed->resyncs(), 0);
 }
 
-// After a restart, the node can open its state only at a later attempt. The test sets a low limit on
-// unapplied bytes, so Raft has by then passed only the first few entries of the log to the applier. The state
-// already contains many more. The applier skips those entries, so their events never enter the event ring,
-// and the watch must replay them from the state.
+// The restarted node fails to open its state at first, and succeeds at a later attempt. The test sets a low
+// limit on unapplied bytes, so before that attempt Raft has passed only the first few entries of the log to
+// the applier. The state already contains many more. The applier skips those entries, so their events never
+// enter the event ring, and the watch must replay them from the state.
 TEST_F(WatchTest, ReplaysEventsFromStateThatWasOpenedLate) {
   start_cluster(1, [](ReplicaOptions& options) {
     options.limits.flow.max_unapplied_bytes = 1000;
