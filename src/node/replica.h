@@ -38,8 +38,9 @@ class Replica : public ChatNode {
   // Returns the same object as blobs(), but as a BlobRouter, so that the caller can attach a file store.
   [[nodiscard]] virtual BlobRouter& blob_router() = 0;
 
-  // Shuts down cleanly: tries to hand over leadership, ends all pending requests with a result or an error,
-  // seals the log, and commits the state. This normally takes well under two seconds.
+  // Shuts down cleanly: tries to hand over leadership, ends pending requests with a result or an error, seals
+  // the log, and commits the state. This normally takes well under two seconds. Unfinished calls of blobs()
+  // may never complete (see BlobThread::stop()).
   virtual void stop() = 0;
   // Stops as if the process had crashed, without a handover, a final seal of the log or a final commit of the
   // state. Unlike in a crash, pending requests still receive an error.

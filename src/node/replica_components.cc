@@ -95,8 +95,8 @@ void ReplicaComponents::start() {
   blobs_.start();
 }
 
-// Stops the components that submit work before the components that do the work, so that every pending request
-// is completed.
+// Stops the components that submit work before the components that do the work, so that every pending write
+// and read is completed.
 void ReplicaComponents::shut_down(ShutdownMode mode) {
   if (!intake_.close()) {
     return;
@@ -249,8 +249,7 @@ raft::Core ReplicaComponents::make_core() {
 }
 
 // Returns the Hello with which the transport starts. If the log already has entry 1, the Hello includes the
-// cluster id from that entry, because ReplicaCorePorts::on_bootstrapped() adds the id only for a node that
-// started without one.
+// cluster id from that entry. Otherwise ReplicaCorePorts::on_bootstrapped() adds the id later.
 Hello ReplicaComponents::first_hello() const {
   return {.cluster_id = folder_.cluster_id(),
           .self = self_,

@@ -34,8 +34,8 @@ class ReplicaDirectChannel final : public DirectChannel {
   const PeerFormats& formats_;
   mutable std::mutex mutex_;
   std::map<base::NodeId, base::Incarnation> links_;  // Guarded by `mutex_`.
-  DirectReceiver* receiver_ =
-      nullptr;  // Guarded by `mutex_`, which is also held while the receiver is called.
+  // Guarded by `mutex_`, which is also held while the receiver is called.
+  DirectReceiver* receiver_ = nullptr;
 };
 
 }  // namespace parley::node

@@ -95,7 +95,7 @@ enum class AdminRefusal : std::uint8_t {
   behind,                 // The target has not caught up (transfer).
   not_eligible,           // The target reports that it is not eligible to lead (transfer).
   none_eligible,          // No suitable voter is eligible to lead (transfer).
-  change_in_progress,     // Too many admin operations are in progress.
+  change_in_progress,     // Too many admin operations are in progress, or an earlier change took too long.
   cannot_commit,          // The operation could not start in time, for example for lack of a majority.
   older_release,          // A member does not support state comparison, or its release is unknown (verify).
 };
@@ -105,8 +105,8 @@ struct AdminRefused {
   bool operator==(const AdminRefused&) const = default;
 };
 
-// The operation started, but the deadline passed or the leader changed before it finished. It may have taken
-// effect, or may still do so.
+// The operation started, but before it finished, the deadline passed, the term changed or this node stopped.
+// It may have taken effect, or may still do so.
 struct AdminOutcomeUnknown {
   bool operator==(const AdminOutcomeUnknown&) const = default;
 };

@@ -1,6 +1,6 @@
 // ApiCall is a unary API call with its request encoded as protobuf. A node forwards such a call to the leader
-// if its own state is unusable (rule 16), or if the call is an admin operation. This file also defines their
-// size limits.
+// if its own state is unusable (rule 16), or if the call is an admin operation. This file also defines the
+// size limits of such calls and of their responses.
 #pragma once
 
 #include <cstddef>

@@ -64,7 +64,8 @@ class WatchSink {
   // state. `position` can be ahead of that state if the client resumed from a position that this node has not
   // applied yet.
   [[nodiscard]] virtual bool on_heartbeat(base::Position position, const AsOf& as_of, bool writable) = 0;
-  // Reports that the missed events cannot be replayed, so the client must reload its data.
+  // Reports that the missed events cannot be replayed, so the client must reload its data. `oldest_position`
+  // is the oldest position from which a watch can still resume.
   [[nodiscard]] virtual bool on_resync(base::Position oldest_position) = 0;
   // Called only for a watch that has caught up. The sink must drop the notice if its client is slow.
   virtual void on_typing(const TypingNotice& /*notice*/) {}
@@ -161,7 +162,8 @@ struct NodeStatus {
   bool writable = false;
   // Kinds of chat commands are numbered in the order in which they were introduced. This is the highest
   // number that every member has reported to support. A newer command in the log would stop the members that
-  // do not support it. The value is 0 while this node is not in its own configuration.
+  // do not support it. The value is 0 while this node is not in its own configuration, or another member has
+  // sent no Hello since this node started.
   std::uint32_t newest_common_command = 0;
   // Like `newest_common_command`, the highest command number that all members support, but ignores members
   // that have sent no Hello since this node started.

@@ -1,9 +1,9 @@
 // The Applier passes committed log entries to the state machine, in order. Nothing else changes the state of
 // a running node (docs/protocol.md, rule 3).
 //
-// The result of a write is sent as soon as its entry is applied. The SQLite transaction is committed later:
-// when a read needs it, or after a limit of time or entries. This is safe because the entries are already
-// durable in the log.
+// The result of a write is sent once its entry is applied, without waiting for SQLite to commit. The SQLite
+// transaction is committed later: when a read needs it, or after a limit of time or entries. This is safe
+// because the entries are already durable in the log.
 //
 // A disk or SQLite error stops applying on this node. Waiting writes then go back to the core loop, so that
 // they are retried. The Applier reopens the state with exponential backoff, and replays the log to bring it
@@ -52,7 +52,8 @@ struct ApplyProgress {
   // when the state is rebuilt from an earlier position. Such a state serves no reads until it has reached
   // this position again. Otherwise a stale read would report its data as fresher than it is.
   std::atomic<std::uint64_t> committed{0};
-  // The last position that is synced to the state file. The log may be compacted up to here (rule 7).
+  // The last position that is synced to the state file. The log may be compacted up to here (rule 7). The
+  // value drops to zero when the state fails or is replaced.
   std::atomic<std::uint64_t> synced{0};
   // The timestamp of the last applied command. A new leader continues the cluster clock from here, because
   // after a snapshot install this may be newer than every entry that the core loop has seen.
@@ -68,7 +69,7 @@ struct ApplyProgress {
 };
 
 // Replaces this node's state with a received snapshot. The snapshot is in `file`, and has applied at least
-// `position`.
+// `position`. `position` is none if the log keeps its entries (see SnapshotInstaller).
 struct StateSwitch {
   std::string file;
   base::Position position;
@@ -139,14 +140,18 @@ class Applier {
           Freshness& freshness, SteadyTime now);
 
   void apply(std::vector<ApplyItem> items, SteadyTime now);
-  // Switches to a received snapshot. The log must already have recorded the switch. Further entries follow
-  // `change.position`.
+  // Switches to a received snapshot. If `change.position` is set, the log must already have stored the
+  // switch, and the next entry passed to apply() follows that position. Otherwise the entries continue where
+  // they left off.
   void switch_state(const StateSwitch& change, SteadyTime now);
   // Starts copying the state to a new file. The copy is made in small steps between SQLite commits, while
-  // applying continues.
+  // applying continues. ApplierPorts::on_state_copied() reports the result under `id`. Only one copy runs at
+  // a time: a copy for a snapshot cancels a running copy, whereas a copy for a backup (kBackupCopyId) fails
+  // if another is running.
   void copy_state(std::uint64_t id, const std::string& file, SteadyTime now);
   // Stops using the state because its hash at position `compared_at` differs from the majority's. The state
-  // serves no more reads, and the node needs a snapshot.
+  // serves no more reads, and the node needs a snapshot. Does nothing if that hash came from an earlier state
+  // file.
   void discard_state(base::Position compared_at, SteadyTime now);
   // Queues reads that have passed their read barrier. They run once the state has reached the barrier's
   // position.

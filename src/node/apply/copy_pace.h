@@ -26,7 +26,8 @@ class CopyPace {
   [[nodiscard]] int begin_step(bool is_busy, std::uint64_t state_bytes, SteadyTime now);
 
  private:
-  std::uint64_t state_bytes_;  // The state's initial size, plus the growth that extra pages have covered.
+  // The state's initial size, plus the part of its growth for which steps have copied additional pages.
+  std::uint64_t state_bytes_;
   SteadyTime last_step_;
   SteadyTime next_step_;
 };

@@ -40,8 +40,8 @@ class ReaderPool {
   // Queues a read. The caller must have waited until the state is recent enough for that read. If the queue
   // is full, the read fails at once with RESOURCE_EXHAUSTED.
   void submit(PendingRead read) { submit_all({&read, 1}); }
-  // Like submit(), but moves all of `reads` into the queue before it wakes a thread. A thread that was woken
-  // earlier would open a read snapshot for the first read alone, and go back to sleep.
+  // Like submit(), but moves all of `reads` into the queue before it wakes a thread. Otherwise the thread
+  // could open a read snapshot for the first read alone.
   void submit_all(std::span<PendingRead> reads);
   // Sets the log's cluster id once it is known. From then on, the pool refuses to read a state of another
   // cluster.

@@ -1,8 +1,8 @@
 // Decides when the searcher may purge deleted words from the search index.
 //
-// A pass rewrites each shard that had a deletion, however many deletions that shard had. The pause after a
-// pass lets further deletions accumulate. The pause is proportional to the time that the pass took, so a
-// small index is purged at once, and its upper limit bounds how long deleted words stay on disk
+// A *pass* rewrites each dirty shard once, however many deletions that shard had. A pause after each pass
+// lets further deletions accumulate. The pause is proportional to the time that the pass took, so a small
+// index is purged almost at once. kMaxPause limits the pause, and thus how long deleted words stay on disk
 // (docs/rooms.md). Used only on the search thread.
 #pragma once
 
@@ -18,8 +18,8 @@ class SearchPurgeSchedule {
 
   [[nodiscard]] bool is_due(Clock::time_point now) const { return now >= next_pass_; }
 
-  // Records one step of a pass. A pass is one run over all shards that need a purge. `has_more` is false for
-  // the last step, after which the next pass is scheduled.
+  // Records one step of a pass. `has_more` is false for the last step, after which the next pass is
+  // scheduled.
   void on_step(Clock::time_point began, Clock::time_point ended, bool has_more) {
     pass_time_ += ended - began;
     if (!has_more) {

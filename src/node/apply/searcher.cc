@@ -56,8 +56,8 @@ void Searcher::run(const std::stop_token& stop) {
   std::uint64_t applied_at_last_poll = 0;
   bool has_work = false;
   bool is_busy = false;
-  bool must_catch_up =
-      false;  // A search got incomplete results, so index everything even if the node is busy.
+  // Set when a search got incomplete results. New messages are then indexed even if the node is busy.
+  bool must_catch_up = false;
   while (!stop.stop_requested()) {
     for (PendingSearch& search :
          queue_.pop_all_until(has_work || is_purge_due() ? Clock::now() : next_poll)) {

@@ -2,8 +2,9 @@
 // reading the committed state, so it adds no work to the apply thread.
 //
 // While the node is busy, the Searcher does not index new messages, so that indexing does not slow down
-// sends. A search then first spends a limited time on updating the index. A busy node still indexes edits and
-// deletions, and purges their old words from the index file.
+// sends. A busy node still indexes edits and deletions, and purges their old words from the index file. Each
+// search first spends a limited time on updating the index. If that time is not enough, the Searcher indexes
+// the remaining messages afterwards, even on a busy node.
 //
 // Any thread may call submit(). A search's callback runs on the search thread, unless submit() or stop()
 // fails the search.

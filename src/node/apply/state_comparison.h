@@ -1,8 +1,9 @@
 // StateComparison checks that all nodes have the same state (docs/protocol.md, rule 13).
 //
 // The leader proposes a CompareStates entry once a day, whenever an operator asks for verification, and five
-// minutes after a comparison has found a difference. Each node hashes its rows as of that entry and sends the
-// hash to the other members. Each node then decides for itself whether its own state has diverged.
+// minutes after a comparison has found a difference, provided that all members support that command. Each
+// node hashes its rows as of that entry and sends the hash to the other members. Each node then decides for
+// itself whether its own state has diverged.
 //
 // Passive. Used only on the core thread.
 #pragma once

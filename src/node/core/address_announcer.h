@@ -1,6 +1,6 @@
 // AddressAnnouncer keeps this node's addresses in the replicated state, where peers and clients look them up.
-// It periodically has the announced addresses read from the state. If this node's are missing or outdated, it
-// submits an AnnounceNode command like any client's write.
+// It periodically requests a read of the addresses in the state. If this node's addresses are missing or
+// outdated there, the announcer submits an AnnounceNode command like any client's write.
 //
 // Passive. Used only on the core thread.
 #pragma once

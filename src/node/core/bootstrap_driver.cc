@@ -25,8 +25,8 @@ bool BootstrapDriver::on_append(const raft::AppendRequest& append) {
     return true;
   }
   auto decoded = raft::decode_founding(append.entries.front().data.view());
-  // The record in entry 1 need not list this node, as it must in a BootstrapOffer. The leader replicates only
-  // to members, so the AppendRequest itself proves that this incarnation belongs to the leader's cluster.
+  // Unlike in a BootstrapOffer, the record in entry 1 need not list this node. The leader replicates only to
+  // members, so the AppendRequest itself proves that this incarnation belongs to the leader's cluster.
   if (!decoded || !bootstrapper_.may_join()) {
     return false;
   }

@@ -174,9 +174,10 @@ void CoreLoop::handle(PeerMessagesReceived& received) {
   for (PeerMessage& message : received.messages) {
     on_message(received.from, message);
   }
-  // Messages from the leader show that it is alive, and postpone the early election. The exception is a lone
-  // PeerGossip, the message in which followers periodically exchange addresses. A leader that has stepped
-  // down sends it like any follower, and must not look like a working leader because of it.
+  // Messages from the leader show that it is alive, and postpone the early election that its silence would
+  // start (rule 10). The exception is a lone PeerGossip, the message in which followers periodically exchange
+  // addresses. A leader that has stepped down sends it like any follower, and must not look like a working
+  // leader because of it.
   if (received.messages.size() != 1 || !std::holds_alternative<PeerGossip>(received.messages.front())) {
     log_.on_peer_activity(received.from);
   }
@@ -417,8 +418,8 @@ void CoreLoop::tick_snapshots_and_comparison() {
 
 // Returns whether the log may be compacted. Releases before peer protocol 1 can neither read a compacted log
 // nor receive a snapshot. Until the last node is upgraded, an operator may still downgrade any node to such a
-// release. So the first compaction waits until all members support the protocol. A member that has sent no
-// Hello is assumed to be upgraded after kAssumeUpgradedAfter.
+// release. So the first compaction waits until all members support the protocol. Once this node has been
+// running for kAssumeUpgradedAfter, a member that has sent no Hello is assumed to be upgraded.
 bool CoreLoop::may_compact() const {
   // A compaction point at entry 1 does not count as a compaction. A log that still has all its entries uses
   // such a point only to record the name of a new state file, such as a received snapshot.

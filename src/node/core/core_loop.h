@@ -1,10 +1,11 @@
 // CoreLoop drives Raft and every component that depends on it: request routing, bootstrap, membership,
 // snapshots and maintenance. It passes each event to the components that need it, and fixes the order in
-// which they run. It acts on the rest of the node only through CorePorts.
+// which they run. It acts on the rest of the node through CorePorts, PeerAdmission and the callbacks of
+// requests.
 //
 // run_iteration() first handles all events that have arrived, then runs at most one tick, and finally passes
-// on the log's output. A late tick counts only once, so a stalled process does not mistake its own delay for
-// a timeout. After that, there is nothing to do until the next event or until next_wakeup().
+// on the log's output. Ticks that were missed are not made up for, so a stalled process does not mistake its
+// own delay for a timeout. The next iteration is due at the next event, or at next_wakeup().
 //
 // Passive. Used only on the core thread.
 #pragma once

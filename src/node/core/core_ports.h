@@ -53,7 +53,7 @@ class CorePorts : public SnapshotPorts {
   [[nodiscard]] virtual std::int64_t wall_unix_ms() = 0;
   // Reads a clock that keeps running while the machine is suspended. It measures the age of stale reads.
   [[nodiscard]] virtual BootTime boot_time() = 0;
-  // Makes the apply thread set aside this node's state, whose hash differed from the majority's at position
+  // Makes the apply thread stop using this node's state, whose hash differed from the majority's at position
   // `hashed_at` (rule 13). Returns false if the caller must retry later.
   [[nodiscard]] virtual bool quarantine_state(base::Position hashed_at) = 0;
   // Returns the random values for a new cluster: its id, and the seed from which the state derives the key

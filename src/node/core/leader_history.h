@@ -16,9 +16,9 @@ class LeaderHistory {
  public:
   void on_status(const LogStatus& status, std::int64_t wall_unix_ms, SteadyTime now);
   // Records the time of the latest contact with the leader. At the next change of leader, the period without
-  // a leader is measured from this time. Call this when a message arrives from the leader of `term`. The
-  // leader itself calls it while its lease holds. Contact with a new leader that on_status() has not recorded
-  // yet is ignored, so that it does not overwrite the last contact with the previous leader.
+  // a leader is measured from this time. Call this when a message arrives from the leader of `term`. On the
+  // leader itself, call this while a quorum keeps responding. Contact with a new leader that on_status() has
+  // not recorded yet is ignored, so that it does not overwrite the last contact with the previous leader.
   void on_leader_contact(raft::Term term, SteadyTime now);
   // Returns the last 20 changes, oldest first.
   [[nodiscard]] const std::vector<LeaderChange>& changes() const { return changes_; }

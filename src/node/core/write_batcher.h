@@ -1,7 +1,7 @@
 // WriteBatcher holds local and forwarded writes until GroupCommit releases them, and then passes them to the
-// WriteForwarder in order of arrival. A follower briefly holds its writes while it stores a batch. They then
-// usually leave in the same frame as its acknowledgement of that batch, and reach the leader in time for the
-// next batch.
+// WriteForwarder in order of arrival. A follower briefly holds its writes while it is storing entries. The
+// writes then usually leave in the same frame as the acknowledgement of those entries, and arrive in time for
+// the leader's next batch.
 //
 // Passive. Used only on the core thread.
 #pragma once

@@ -1,9 +1,11 @@
 // BlobPlacement decides which blobs this node keeps on its disk when the cluster uses a file store. The
-// scrubber fetches the blobs on a list of chunks from the state, and deletes all others. BlobPlacement edits
-// that list before the scrubber receives it (docs/protocol.md, rule 24):
+// scrubber works from a list of the chunks that the state refers to: it fetches the missing blobs of listed
+// chunks, and deletes unlisted blobs. BlobPlacement edits that list before the scrubber receives it
+// (docs/protocol.md, rule 24):
 //
 // - A chunk that belongs on the nodes stays on the list unchanged.
-// - A chunk that this node has just seen in the file store is removed, so the scrubber deletes its blob.
+// - A chunk that this node has just secured in the file store is removed from the list, so the scrubber
+//   deletes its blob.
 // - Any other chunk is marked as not stored, so the scrubber neither fetches nor deletes its blob.
 //
 // A blob that is uploaded again after the list was read is safe, because the scrubber never deletes a blob

@@ -69,7 +69,7 @@ class RaftLog final : public OrderedLog {
   // The caller treats that like a lost connection (rule 10).
   [[nodiscard]] std::optional<raft::Member> timed_out_leader() const;
   // Reports that the connection to `peer` is dead. If `peer` is the leader, schedules an early election (rule
-  // 10).
+  // 10). `candidacies` holds the nodes' priorities, which decide the order in which the followers campaign.
   void on_connection_lost(const raft::Member& peer, const raft::Candidacies& candidacies, SteadyTime now);
 
   // While more proposals are expected, the leader sends no separate message for a new commit index, because

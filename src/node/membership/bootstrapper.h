@@ -3,7 +3,8 @@
 //   1. Only the node with the lowest id in the `--cluster` list creates entry 1. It waits until every other
 //      listed node, in its current incarnation, has reported an empty log and the same list.
 //   2. A node that has seen a listed peer with a non-empty log in this process run does not bootstrap, and
-//      waits to be added to the cluster instead. If the list names only this node, that applies to any peer.
+//      waits to be added to the cluster instead. If the list names only this node, an unlisted peer counts
+//      too.
 //   3. Entry 1 is offered only after it is stored on this node, and only to an (id, incarnation) that the
 //      entry names and that reports an empty log.
 //   4. A node accepts an offer only if its log is empty and the offer names its current incarnation.

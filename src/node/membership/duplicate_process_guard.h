@@ -22,8 +22,9 @@ class DuplicateProcessGuard {
   void on_link_up(const PeerIdentity& to);
   void on_link_down(const raft::Member& to);
 
-  // Returns false if this node is linked to a different process of the sender's member, or if a different
-  // process has replaced the sender.
+  // Returns false if this node's link to the sender's member leads to a different process, or if a different
+  // process has replaced the sender. A sender of an older release reports no process run id, and is always
+  // accepted.
   [[nodiscard]] bool is_accepted_process(const PeerIdentity& sender) const;
 
  private:

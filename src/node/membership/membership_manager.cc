@@ -101,8 +101,8 @@ bool MembershipManager::is_former_member(const raft::Member& member) const {
 // Returns true if the Hello is from a former member and must be ignored, because peers can still forward the
 // Hello of an incarnation that no longer runs.
 //
-// There is one exception. A stale Hello may have made the leader replace the incarnation that is really
-// running, which then needs a way back. A former member may therefore rejoin if all of these hold:
+// Such a stale Hello can also make the leader replace the incarnation that is really running. So that this
+// incarnation can return, a former member may rejoin if all of these hold:
 // - It sends the Hello itself, which proves that it is running.
 // - Its id is still in the configuration.
 // - Its log is empty, so it has no data that could be wrong.
@@ -182,8 +182,9 @@ bool MembershipManager::has_live_member(base::NodeId id) const {
   });
 }
 
-// A non-member is a node that has sent a Hello but is not in the configuration. Asks each non-member for its
-// last committed entry. on_removal_message() decides from the answer whether the node was removed.
+// On a leader that knows the members for certain, asks the non-members for their last committed entries. A
+// non-member is a node that has this cluster's data but is not in the configuration. on_removal_message()
+// decides from the answer whether the node was removed.
 void MembershipManager::query_non_members(SteadyTime now) {
   const raft::Configuration& members = log_.core().configuration();
   std::erase_if(non_members_, [&](const auto& item) {

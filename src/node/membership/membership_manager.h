@@ -56,13 +56,14 @@ class MembershipManager {
   // Records whether a node, which may be this one, has enough free space and an intact state. A peer reports
   // an unusable state only as being ineligible to lead, so pass false for every ineligible peer.
   void set_has_space_and_intact_state(base::NodeId id, bool value) { candidacies_[id].is_sound = value; }
-  // Records the format of this node's state. Any format after the first proves that all members can read the
-  // list of removed members.
+  // Records the format of this node's state. Any format after the first proves that every member's release
+  // can read the list of removed members in a configuration.
   void set_state_format(chat::StateFormat format) { state_format_ = format; }
-  // Forgets the peers' health, because reports from an earlier term may be out of date.
+  // Forgets whether the peers have free space and an intact state, because reports from an earlier term may
+  // be out of date.
   void on_became_leader();
-  // Records that `peer` rejected this node's Hello. If an operator is adding `peer`, this shows that it
-  // already has data of its own.
+  // Records that `peer` rejected this node's Hello. If an operator is adding `peer`, and `peer` has not asked
+  // to join, the operation then fails with AdminRefusal::wrong_node.
   void on_rejected_by(base::NodeId peer);
   // Starts an admin operation. Its callback runs when the outcome is known.
   void submit(PendingAdminOperation operation, SteadyTime now);

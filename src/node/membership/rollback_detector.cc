@@ -8,8 +8,8 @@
 namespace parley::node {
 namespace {
 
-// The positions are written to the log at most this often, because each time costs an idle node an
-// extra write.
+// The positions are written to the log at most this often, because on an idle node each update needs a disk
+// write of its own.
 constexpr std::chrono::seconds kPersistPositionsInterval{1};
 
 // The last log entry that a vote or pre-vote request claims, and the response that would reject the request.
@@ -122,7 +122,7 @@ bool RollbackDetector::was_lost_before_start(const std::vector<raft::DurablePosi
     return false;
   }
   // If this process neither led nor acknowledged entries in the recorded term, an earlier process did. An
-  // intact data folder had therefore reached the recorded position when this process started.
+  // intact log would therefore already have reached the recorded position when this process started.
   return !replication_terms_.contains(own->term) &&
          std::pair(term_at_start_, last_index_at_start_) < std::pair(own->term, own->index);
 }

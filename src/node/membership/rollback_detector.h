@@ -42,12 +42,13 @@ class RollbackDetector {
   // Adds the known positions to an outgoing message, if its type carries them. Returns false if this
   // node's log was rolled back, in which case the message must not be sent.
   [[nodiscard]] bool prepare_outgoing(RaftMessage& message);
-  // Returns a message with all known positions. It must be the first message on each new link.
+  // Returns a message with all known positions. It must be the first message after the Hello on each new
+  // link.
   [[nodiscard]] PeerGossip positions_message() const { return {all_positions()}; }
   void on_message(const PeerGossip& gossip);
   // The result of checking an incoming message before Raft sees it. `may_pass` is false if this node's log
-  // was rolled back, or if the message asks for a vote for a node whose log was. In the second case,
-  // `rejection` is the response to send.
+  // was rolled back, or if the message is a vote or pre-vote request from a node whose log was rolled back.
+  // In the second case, `rejection` is the response to send.
   struct Verdict {
     bool may_pass = true;
     std::optional<raft::Message> rejection{};

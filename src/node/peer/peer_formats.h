@@ -25,8 +25,9 @@ class PeerFormats {
       peers_.insert_or_assign(hello.self.id, Peer{sender, hello.newest_command});
       return;
     }
-    // A process never loses its cluster id. If the same process has already sent a Hello with that id, this
-    // Hello is an older one, which was delayed on another connection.
+    // This Hello has no cluster id. If it comes from a new process, forget what the earlier process reported.
+    // If the same process has already sent a cluster id, keep its entry: a process never loses that id, so
+    // this Hello is older, and was delayed on another connection.
     if (const auto known = peers_.find(hello.self.id);
         known != peers_.end() && known->second.identity != sender) {
       peers_.erase(known);

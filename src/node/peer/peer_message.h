@@ -85,8 +85,8 @@ struct BootstrapOffer {
 // A write that a follower forwards to the leader. After a change of leader, the follower sends the same
 // command bytes again (rule 6).
 struct ForwardWrite {
-  // Matches the reply to the request, and is unique within the sender's process run. Resending after a
-  // timeout keeps the id. Every other retry of the write gets a new id.
+  // Matches the reply to the request, and is unique within the sender's process run. Resending to the same
+  // leader after a timeout keeps the id. Any other retry of the write gets a new id.
   std::uint64_t forward_id = 0;
   // The time that is left for the write. The leader ignores it, because the follower enforces the deadline.
   std::uint32_t deadline_ms = 0;
@@ -167,7 +167,8 @@ struct JoinRequest {
 //    the member.
 //
 // 2. A node was about to join when the leader failed, so no committed configuration includes it. The node
-//    answers the query with `never_a_member`, and the leader adds it again.
+//    answers the query with `never_a_member`, and the leader adds it again, unless the leader knows that the
+//    node was removed.
 //
 // 3. A member's log has lost entries that the member had acknowledged. The member sends `log_rolled_back`
 //    repeatedly. Once it is no longer a voter and a majority has all entries without it, the leader replies

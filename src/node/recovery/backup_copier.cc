@@ -17,7 +17,8 @@ std::expected<std::uint64_t, CopyFailure> BackupCopier::copy(const std::string& 
     }
     const CopyFailure::Cause cause = copied->failure->cause;
     const bool was_interrupted = cause == interrupted_by_snapshot;
-    // A long wait makes many attempts, so it must not fail because one of them finds the apply queue full.
+    // A backup that waits for a snapshot makes many attempts, and must not fail just because one of them
+    // finds the apply queue full.
     const bool may_retry =
         was_interrupted || cause == snapshot_in_progress || (has_waited && cause == apply_queue_full);
     if (!may_retry) {

@@ -25,8 +25,8 @@ namespace parley::node {
 struct BackupCopyLimits {
   // How often a waiting backup asks for its copy again, and checks whether it has been cancelled.
   std::chrono::milliseconds poll_interval{250};
-  // A backup that is still waiting for a snapshot after this time fails. A busy node copies more than 200 GB
-  // meanwhile.
+  // A backup that is still waiting for a snapshot after this time fails. In six hours, even a busy node
+  // copies more than 200 GB.
   std::chrono::milliseconds max_wait = std::chrono::hours(6);
   // A backup fails once snapshots have interrupted its copy this many times.
   int max_interruptions = 5;

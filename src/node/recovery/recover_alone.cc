@@ -21,7 +21,8 @@ constexpr std::size_t kRecoveryRead_bytes = 4UL * 1024 * 1024;
 using RecoveryResult = std::expected<void, std::string>;
 
 RecoverySummary summarize_recovery(const DataFolder& folder, base::NodeId id) {
-  // The log may list a member twice. DurablePositions keeps only the later of the two positions.
+  // The log may record two positions for a member (see RollbackDetector). DurablePositions keeps only the
+  // later one.
   const raft::DurablePositions positions({id, folder.recovered.incarnation}, folder.recovered.peer_positions);
   const raft::RecoveredLog& log = folder.recovered.log;
   RecoverySummary summary{.last_index = log.last,

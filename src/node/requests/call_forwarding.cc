@@ -109,12 +109,12 @@ void CallForwarder::on_reply(const raft::Member& from, CallReply reply, SteadyTi
   if (auto* response = std::get_if<base::Payload>(&reply.answer)) {
     call->done(std::string(response->view()));
   } else if (auto* error = std::get_if<base::Error>(&reply.answer)) {
-    // If an earlier attempt may have been executed, a refusal of this attempt leaves the call's outcome
-    // unknown (rule 6). The exception is a final refusal: a verdict of the state machine that holds for the
-    // whole write. An error counts as final if it has a log position.
+    // If an earlier attempt may have been executed, the call's outcome is unknown unless this refusal is
+    // final (rule 6). A final refusal is a verdict of the state machine that holds for all attempts of the
+    // write. An error counts as final if it has a log position.
     if (is_outcome_unknown(call->details) && error->reason == "REQUEST_ID_FORGOTTEN") {
-      // Clear the position to mark this refusal as not final. An earlier attempt may have been executed, and
-      // its stored result may have been deleted since.
+      // This verdict says nothing about an earlier attempt, whose stored result may have been deleted since.
+      // Clear the position to mark the refusal as not final.
       error->position = {};
     }
     if (is_outcome_unknown(call->details) && !error->is_final()) {

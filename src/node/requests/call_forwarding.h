@@ -4,9 +4,9 @@
 // this class decides whether to serve the calls that other nodes forward.
 //
 // If a reply is lost, the leader may have executed the call, so only idempotent calls are retried: reads, and
-// writes with a request id. Admin operations are never idempotent. A write that cannot be retried fails with
-// an unknown outcome. As in WriteForwarder, the outcome is also unknown if the retry of a write is refused
-// before it reaches the log, because the first attempt may have taken effect.
+// writes with a request id. Admin operations are never idempotent. A write that is not idempotent then fails
+// with an unknown outcome. As in WriteForwarder, the outcome is also unknown if the retry of a write is
+// refused before it reaches the log, because the first attempt may have taken effect.
 //
 // Passive. Used only on the core thread.
 #pragma once

@@ -1,14 +1,16 @@
 // GroupCommit decides when the writes that have accumulated are released as one batch. However small a batch
 // is, it costs each node one sync and several wake-ups and messages, so larger batches are cheaper per write.
 //
-// Writes wait until the previous batch has finished. If there are many concurrent writers, the leader also
-// waits until almost half of them have a write waiting. The writers then form two groups that alternate:
-// while the batch of one group is being replicated, the other group receives its results and sends its next
-// writes. While the estimated number of writers is small, the leader does not wait for further writes.
+// Writes wait until the previous batch has finished, but never longer than kMaxBatchDelay. If there are many
+// writers (clients that write concurrently), the leader also waits until almost half of them have a write
+// waiting. The writers then form two groups that alternate: while the batch of one group is being replicated,
+// the other group receives its results and sends its next writes. While the estimated number of writers is
+// small, the leader does not wait for further writes.
 //
-// The number of writers is estimated from how many writes arrive within kMaxBatchDelay. If a batch stays
-// below its target size, its actual size becomes the estimate. An estimate expires after at most a second. If
-// many writes are waiting then, the leader waits for an extra large batch, to measure the number again.
+// The number of writers is estimated from how many writes arrive within kMaxBatchDelay. If a batch gets fewer
+// writes than the leader waited for, its actual size becomes the estimate. An estimate expires after at most
+// a second. If many writes are waiting then, the leader waits for an extra large batch, to measure the number
+// again.
 //
 // Passive. Used only on the core thread.
 #pragma once

@@ -1,7 +1,7 @@
 // WriteForwarder gets each write into the leader's log (docs/protocol.md, rule 6). If this node is the
-// leader, this class proposes the write. On a follower, it forwards the write to the leader. While there
-// is no leader, the write waits. After a change of leader, a lost link or a lost reply, the forwarder sends
-// the same bytes again until the write's deadline.
+// leader, this class proposes the write. On a follower, it forwards the write to the leader. While there is
+// no leader, the write waits, for at most WriteLimits::no_leader_timeout. After a change of leader, a lost
+// link or a lost reply, the forwarder sends the same bytes again until the write's deadline.
 //
 // On the leader, the forwarder also proposes the writes that followers forward, and matches each committed
 // entry with the writer that is waiting for its result.
@@ -71,7 +71,8 @@ class WriteForwarder {
   // Pairs each committed entry with the writer that is waiting for its result, if there is one.
   [[nodiscard]] std::vector<ApplyItem> attach_writers(std::vector<raft::Entry> committed);
   void tick(SteadyTime now);
-  // Fails the pending writes of this node's own clients. Nodes that forwarded a write get a reply to retry.
+  // Fails the pending writes of this node's own clients. A node that forwarded a write gets a reply that
+  // makes it retry.
   void stop();
 
   // Returns true if the forwarder holds no client write, whether local or forwarded by another node.

@@ -8,8 +8,9 @@ namespace {
 // Compaction by entry count waits until it can delete 1/16 of `keep_entries`, because each compaction costs a
 // record and a sync.
 constexpr std::uint64_t kCompactionsPerRetention = 16;
-constexpr std::uint64_t kLowSpaceRetention_bytes =
-    32ULL * 1024 * 1024;  // How much log is kept when free space is low.
+// When free space is low, LogRetention::keep_bytes is capped at this size, and `max_bytes` at twice this
+// size.
+constexpr std::uint64_t kLowSpaceRetention_bytes = 32ULL * 1024 * 1024;
 
 // Returns the highest index that this node and all reachable peers have stored.
 raft::Index lowest_match_index(const raft::Core& core) {

@@ -24,7 +24,8 @@ struct LogRetention {
   // The log may grow to this size while a reachable member lags. While this node sends a snapshot, the limit
   // is raised by the snapshot's size.
   std::uint64_t max_bytes = 384ULL * 1024 * 1024;
-  // However small the log is, an entry expires in the second purge round after it was written.
+  // The time between purge rounds. However small the log is, an entry *expires* in the second purge round
+  // after it was written: it becomes due for compaction.
   std::chrono::milliseconds purge_interval = kPurgeInterval;
 };
 

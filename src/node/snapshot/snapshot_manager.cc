@@ -8,7 +8,8 @@ namespace parley::node {
 namespace {
 
 constexpr std::chrono::milliseconds kCompactionInterval{1000};
-// Expired entries are kept for a member that needs them for at most the purge interval divided by this.
+// If a member still needs expired entries, the log keeps them for a grace period. That period is the purge
+// interval divided by this number.
 constexpr int kGracePeriodDivisor = 4;
 
 }  // namespace
@@ -41,6 +42,7 @@ void SnapshotManager::tick(const std::optional<raft::BootstrapRecord>& bootstrap
 }
 
 // Each purge round ends the log's current segment, and expires the segment that the previous round ended.
+// Expired entries are due for compaction.
 void SnapshotManager::purge(SteadyTime now) {
   if (now >= grace_period_end_) {
     compactor_.end_grace_period();

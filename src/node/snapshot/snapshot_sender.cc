@@ -142,7 +142,8 @@ void SnapshotSender::tick(SteadyTime now) {
     return;
   }
   // To keep the entries after the snapshot, the log may exceed its size limit by the snapshot's size. Once
-  // these entries take half that size, stop throttling, or the receiver might need a second snapshot.
+  // these entries take half of the snapshot's size, stop throttling, or the receiver might need a second
+  // snapshot.
   ready->is_urgent = ports_.compaction_limit_keeping(ready->size_bytes / 2) > ready->point.index;
   if (now - ready->last_requested_at >= snapshot_idle_timeout(ready->size_bytes)) {
     drop_snapshot();

@@ -23,8 +23,9 @@ constexpr std::string_view kCopyFilePrefix = "copy-";
 // An incoming snapshot is synced each time this many more bytes have been written, to keep each sync short.
 // The log is usually on the same disk, so one large sync at the end would stall the log's own syncs.
 constexpr std::uint64_t kSnapshotSyncInterval_bytes = 2ULL * 1024 * 1024;
-// Verification runs at only slightly lower priority, because it must reach 50 MB/s, or the sender may compact
-// the log entries that this node needs next. This niceness leaves a quarter of a busy core, which is enough.
+// A received snapshot is verified at only slightly lower priority. If the verification is slower than 50
+// MB/s, the sender may compact the log entries that this node needs next. With this niceness the verification
+// gets a quarter of a busy core, which is enough.
 constexpr int kVerificationNiceness = 5;
 
 // Returns the number in a name of the form `<prefix><number>.db`, such as 7 for "state-7.db". Returns nullopt

@@ -53,7 +53,7 @@ class HeartbeatSchedule {
   }
 
  private:
-  // Due times are rounded down to ticks, so that send_due() has work at most this many times per interval.
+  // Due times are rounded down, so that send_due() has work at most this many times per interval.
   static constexpr int kTicksPerInterval = 100;
 
   using DueTime = std::pair<Time, std::uint64_t>;  // The second value is a key of `groups_`.

@@ -18,8 +18,8 @@
 // room's members before its account last left that room, whether they come from the state or from the ring
 // (see Departures).
 //
-// The end of a session is never missed. A session check sees every end up to the position of its read
-// snapshot, and later ends arrive as events.
+// The end of a session is never missed. A session check detects a session that has ended by the position of
+// its read snapshot. If the session ends later, an event reports that.
 //
 // The apply thread calls publish() and skip_to(). Any thread may call watch() and publish_typing().
 #pragma once
@@ -111,7 +111,7 @@ class WatchHub {
   void catch_up();
   void send_due_heartbeats();
   // Runs once per heartbeat interval. Ends the cancelled watches, reports which accounts are online, and
-  // retries the stalled watches.
+  // retries the watches in `stalled_`.
   void sweep();
   void resume_live_watches_from_state();
   void remove_ended();
@@ -169,7 +169,7 @@ class WatchHub {
   // Watches whose session has been checked, and whose missed events are all in the event ring.
   std::vector<WatchPtr> catching_up_;
   // Watches that cannot continue yet, because the state that reads can see has not reached the events that
-  // they need. They are retried at the next sweep.
+  // they need. The next call of sweep() retries them.
   std::vector<WatchPtr> stalled_;
   base::Position delivered_;  // Live watches have received all events up to this position.
   // The age of this node's state, which heartbeats report. It is sampled before `delivered_` advances, so
