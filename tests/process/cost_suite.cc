@@ -232,7 +232,8 @@ TEST(CostSuite, ListOfRecentMessagesAllocatesNothingPerMessageAndReadsNoFile) {
   const CountedNode& node = counted.node(1);
   const Cost large = average_cost(node, 400, [&] { list(20); });
   const Cost small = average_cost(node, 400, [&] { list(1); });
-  // A node finishes a read after it has responded, so only a group of reads shows their whole cost.
+  // A node does part of a read's work after it has responded, so measuring a single read would miss that
+  // part. Each sample therefore covers five reads.
   const Cost cheapest = lowest_of(40, [&] { return average_cost(node, 5, [&] { list(20); }); });
   print_cost("a list of 20 messages", large);
   print_cost("a list of 1 message", small);

@@ -48,8 +48,8 @@ class MainSuite : public ::testing::TestWithParam<std::tuple<DialectParam, Entry
   }
   static void TearDownTestSuite() { cluster().reset(); }
 
-  // If the leader changes during a test, the test runs through a node with another role than its name says,
-  // which is harmless.
+  // After an election during a test, the chosen node's role may differ from the role in the test's name. That
+  // is harmless.
   void SetUp() override {
     const int leader = cluster()->wait_for_leader();
     const auto& [dialect, entry_node] = GetParam();

@@ -330,7 +330,8 @@ class RetrySuite : public ::testing::Test {
     expect_nothing_changed(users, sessions, before);
   }
 
-  // Sends every write to `node` through a proxy that drops the replies.
+  // Sends every write to `node` through a proxy that drops the replies. `any_token` is any valid session
+  // token. The clients use it only to connect, and send each write with the token of that write.
   void send_with_lost_replies(int node, const std::vector<Write>& writes,
                               const std::string& any_token) const {
     FaultyProxy proxy(cluster_.client_address(node));
@@ -394,7 +395,7 @@ TEST_F(RetrySuite, ReturnsFirstResultAtAnotherNodeAfterLostReply) {
   const std::uint64_t term = cluster_.leader_term();
   send_with_lost_replies(leader, writes, users.bob);
   // A node refuses writes during a long election. The proxy drops those refusals too, so the clients do not
-  // retry.
+  // retry. The test must then send the writes again.
   if (cluster_.leader_term() != term && !all_writes_took_effect(*any_node, users)) {
     send_with_lost_replies(leader, writes, users.bob);
   }
@@ -452,8 +453,8 @@ TEST_F(RetrySuite, RejectsCreateAccountRetryWithDifferentPassword) {
   create.set_password("battery staple");
   const std::uint64_t term = cluster_.leader_term();
   auto outcome = client->create_account(create);
-  // An election can leave an attempt's outcome unknown. The refusal of the client's next attempt does not
-  // settle that outcome, because a wrong password leaves no stored result. In that case, repeat the call.
+  // Repeat the call if an election left the outcome of an attempt unknown. The client then reports an unknown
+  // outcome even if its next attempt is refused, because a wrong password leaves no stored result.
   if (std::holds_alternative<client::Unknown>(outcome) && cluster_.leader_term() != term) {
     outcome = client->create_account(create);
   }

@@ -104,7 +104,8 @@ struct UnacknowledgedWrites {
 };
 
 // Sends messages from eve to herself through one node, one after another, until a write has an unknown
-// outcome. This keeps a write in flight at the moment when the node is cut off.
+// outcome. This keeps a write in flight at the moment when the node is cut off. Each message's body is `name`
+// followed by a number.
 class BackgroundWriter {
  public:
   BackgroundWriter(const Cluster& cluster, int node, std::string name, const std::string& token)

@@ -161,7 +161,8 @@ TEST_P(WrongClockSuite, J16_ToleratesLeaderClockJumpingAndReturning) {
   cluster_.start(leader);
   cluster_.wait_for_leader();
   ASSERT_NO_FATAL_FAILURE(expect_clients_unaffected());
-  // Correct this clock before shifting the next, because two wrong clocks would be a majority of three.
+  // Correct the old leader's clock before shifting the new leader's. Otherwise a majority of the three nodes
+  // would have the wrong time.
   faults(leader).set_wall_offset(hours(0));
   ASSERT_NO_FATAL_FAILURE(expect_clients_unaffected());
   faults(next).set_wall_offset(GetParam());
@@ -201,7 +202,8 @@ TEST_P(WrongClockSuite, J16_LeaderReconnectsToRestartedFollowerAfterClockJump) {
     cluster_.wait_until_applied({follower}, position);
     const auto after = cluster_.status(leader).value_or(v1::GetStatusResponse());
     leader_unchanged = after.role() == v1::ROLE_LEADER && after.term() == before.term();
-    // Correct this clock before the next attempt, because two wrong clocks would be a majority of three.
+    // Correct this clock, because the next attempt may shift another node's clock. A majority of the three
+    // nodes would then have the wrong time.
     faults(leader).set_wall_offset(hours(0));
   }
   EXPECT_TRUE(leader_unchanged);

@@ -44,7 +44,8 @@ class PolicyCluster {
   [[nodiscard]] std::string leader();
   [[nodiscard]] const Core& core(const std::string& name) const { return *cluster_.nodes().at(name).core; }
   [[nodiscard]] MembershipPolicy& policy_of(const std::string& name) { return policies_.at(name); }
-  // Returns the voters and learners in the form "1 2 3 + 4", or "" while a change is in progress.
+  // Returns the voters, followed by "+" and the learners if there are any, such as "1 2 3 + 4". Returns ""
+  // while a change is in progress.
   [[nodiscard]] std::string members();
   // Returns true if a new entry is committed within 500 ticks.
   [[nodiscard]] bool can_commit();
@@ -69,9 +70,9 @@ class PolicyCluster {
   void move_messages();
   void request_join(const std::string& name);
 
-  // One log is compacted every this many ticks. The ticks of all running nodes are counted together, so the
-  // nodes compact at different times. The number is prime, so that every node gets a turn in a cluster of any
-  // size.
+  // One counter counts the ticks of all running nodes. The node whose tick brings it to a multiple of this
+  // number compacts its log, so the nodes compact at different times. The number is a prime above any cluster
+  // size in the tests, so that every node gets a turn.
   static constexpr int kCompactionTicks = 41;
 
   ScriptedCluster cluster_;

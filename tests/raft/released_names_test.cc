@@ -1,4 +1,5 @@
-// Tests that the header paths and type names of the 0.1 releases still compile, and name today's types.
+// Tests that the header paths and type names of the 0.1 releases still compile, and refer to the current
+// types.
 #include <gtest/gtest.h>
 
 #include <type_traits>

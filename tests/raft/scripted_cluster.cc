@@ -252,8 +252,8 @@ std::string ScriptedCluster::add_node(const Command& command) {
   return "";
 }
 
-// `set-log 1 terms=1,1,2 [term=3]` stores one entry for each listed term after entry 1, sets the current
-// term, and restarts the node.
+// `set-log 1 terms=1,1,2 [term=3]` stores the entries 2, 3 and so on with the listed terms, and restarts the
+// node. `term` is its current term, by default that of the last entry.
 std::string ScriptedCluster::set_log(const Command& command) {
   ScriptNode& changed = node(command.words.at(0));
   StorageBatch batch{.hard_state = HardState{}};
@@ -287,8 +287,8 @@ void ScriptedCluster::store(ScriptNode& node) {
   node.writes.pop_front();
 }
 
-// `crash 1 [stored=N]` destroys the core and discards its pending batches. The first N of them still reach
-// the disk, although the core never learns of that.
+// `crash 1 [stored=N]` destroys the core and discards its pending batches. With `stored`, the first N batches
+// reach the disk before the crash, without the core being notified.
 std::string ScriptedCluster::crash(const Command& command) {
   for (const std::string& name : command.words) {
     ScriptNode& crashing = node(name);
@@ -306,8 +306,9 @@ std::string ScriptedCluster::crash(const Command& command) {
   return "";
 }
 
-// `restart 1 [lose=N]` starts a new core from the node's disk. The state machine commits lazily, so it can
-// lose its last N applied entries.
+// `restart 1 [lose=N]` starts a new core from the node's disk. With `lose`, the state machine loses its last
+// N applied entries, as a real one can because it commits lazily. Entries up to the compaction point are
+// never lost.
 std::string ScriptedCluster::restart(const Command& command) {
   for (const std::string& name : command.words) {
     ScriptNode& started = node(name);
@@ -379,8 +380,9 @@ std::string ScriptedCluster::tick(const Command& command) {
 }
 
 // `compact 1 [index=N] [waits=true] [disk=later]` compacts the log up to `index`, by default the applied
-// index. With `waits`, it keeps the entries that a follower needs after a snapshot in progress. With `disk`,
-// only the core is notified, and the disk keeps the entries until the next compaction.
+// index. With `waits`, the log keeps the entries that follow a snapshot which a follower is still receiving.
+// With `disk`, only the core is notified, and the disk keeps the entries until the next compaction without
+// `disk`.
 std::string ScriptedCluster::compact(const Command& command) {
   ScriptNode& compacting = node(command.words.at(0));
   Index index(command.number("index", compacting.applied_index.value()));
@@ -518,8 +520,9 @@ std::string ScriptedCluster::report_persisted(const Command& command) {
   return "";
 }
 
-// `apply 1 [hold=true|false] [up_to=N]` controls the applied index that is reported to the core. While `hold`
-// is true, only `up_to` advances it.
+// `apply 1 [hold=true|false] [up_to=N]` reports an applied index to the core. Normally every committed entry
+// is reported as applied at once. After `hold=true`, the index stays where it is until `up_to` sets it, a
+// snapshot is installed, or `hold=false` ends the hold.
 std::string ScriptedCluster::apply(const Command& command) {
   ScriptNode& applying = node(command.words.at(0));
   if (command.has("hold")) applying.holds_apply = command.text("hold", "") == "true";
@@ -541,8 +544,8 @@ bool ScriptedCluster::matches(const Message& message, const Command& command) co
   return true;
 }
 
-// `deliver [from=] [to=] [kind=] [count=N]` delivers the matching messages in order. `kind` matches any word
-// of a message's description. `drop` takes the same options.
+// `deliver [from=] [to=] [kind=] [count=N]` delivers the first N matching messages in order, by default all
+// of them. `kind` matches a message whose description contains that word. `drop` takes the same options.
 std::string ScriptedCluster::deliver(const Command& command) {
   std::string printed;
   std::uint64_t left = command.number("count", network_.size());
@@ -607,8 +610,8 @@ std::string ScriptedCluster::isolate(const Command& command) {
 }
 
 // `stabilize [nodes...] [until=leader]` takes outputs, completes disk operations and delivers messages for
-// the given nodes until nothing is left to do. With `until`, it stops as soon as one more of these nodes is a
-// leader, before that leader's first output is taken.
+// the given nodes until nothing is left to do. With `until`, it stops as soon as the number of leaders among
+// these nodes has grown, before the new leader's first output is taken.
 std::string ScriptedCluster::stabilize(const Command& command) {
   std::string printed;
   const std::vector<std::string> among = names(command);

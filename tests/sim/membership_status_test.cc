@@ -86,7 +86,8 @@ TEST(MembershipStatus, FailedVotersAreDemotedDespiteFrequentElections) {
 }
 
 // A new node replays the log, and so passes through the cluster's former configurations. Those may lack a
-// member that runs an older release (docs/protocol.md, rule 19).
+// member that runs an older release, so the node must not conclude from them that all members support a new
+// state format (docs/protocol.md, rule 19).
 TEST(MembershipStatus, JoiningNodeAllowsNoNewFormatUntilItsLogListsIt) {
   // These flow limits make the replay last long enough for the new node to publish several statuses.
   SimulatedCluster cluster(
@@ -108,6 +109,7 @@ TEST(MembershipStatus, JoiningNodeAllowsNoNewFormatUntilItsLogListsIt) {
   EXPECT_EQ(joining.status().newest_common_command, chat::kNewestCommand);
 }
 
+// When a read completes, the node's status must show voters that are at least as new as the read's position.
 // An upload relies on this to find out whether the voters have changed (docs/protocol.md, rule 20).
 TEST(MembershipStatus, ShowsAMembershipChangeBeforeAReadSeesIt) {
   SimulatedCluster cluster({.nodes = 3}, {});

@@ -1,5 +1,6 @@
-// Restores an old copy of a node's data folder, and lets that node reach a later term before it meets the
-// only peer that has recorded its longer log (docs/protocol.md, rule 14).
+// Tests rollback detection in a hard case. A node's data folder is replaced by an old copy, and only one peer
+// has recorded that the node's log was longer. The restored node reaches a later term before it connects to
+// that peer (docs/protocol.md, rule 14).
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -60,9 +61,9 @@ RollbackRoles restore_follower(SimulatedCluster& cluster) {
   return {.old_leader = *old_leader, .new_leader = *new_leader, .restored = *restored};
 }
 
-// Runs `scenario` in those of 20 seeded clusters in which the restored node learns the new term. In the other
-// clusters, the new leader had saved how long that node's log was before the power failure, so the rollback
-// is detected at once.
+// Calls restore_follower() on 20 seeded clusters, and runs `scenario` once the restored node has learned the
+// new term. A cluster is skipped if that does not happen: its new leader saved the length of that node's log
+// before the power failure, and so detects the rollback at once.
 //
 // `scenario` must crash the new leader. Neither of the two remaining nodes then has the newest committed
 // entries, so they must not elect a leader.

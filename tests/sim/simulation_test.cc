@@ -64,8 +64,8 @@ TEST(Simulation, KeepsPromisesUnderRandomFaults) {
   }
 }
 
-// Runs only the seeds that include the integration client. After the usual number of runs, it continues with
-// more seeds until each event in `kinds` has occurred.
+// Runs only the seeds whose simulation includes the client that uses bots, hooks and push. The test makes at
+// least kSeeds / 15 runs, and continues up to kSeeds runs until each event in `kinds` has occurred.
 TEST(Simulation, KeepsPromisesOfBotsHooksAndPush) {
   std::vector<std::string_view> kinds = {"integration_command_repeated",
                                          "integration_compared_after_snapshot", "subscribed_session_ended"};
@@ -125,7 +125,7 @@ TEST(Simulation, SameSeedGivesSameRun) {
 }
 
 // The first child process gets 50 seeds and the second only one, so the last seed finishes long before the
-// seeds below it.
+// seeds below it. The seed from which an interrupted run would resume must not skip those lower seeds.
 TEST(Simulation, ResumeSeedSkipsNoUnfinishedSeed) {
   const SeedRange seeds{.options = {.nodes = 1, .fault_phase = Duration(0)}, .last = 51, .processes = 2};
   const RunTotals total = run_seed_range(seeds, [](const RunTotals& so_far) {

@@ -12,8 +12,8 @@ constexpr raft::Index kEntriesForSeveralPieces{5'000};
 
 // Keeps a follower down until it needs a snapshot, and expects that it then installs one over faulty links.
 // Returns the number of pieces that the network has dropped, delayed or duplicated. With `keeps_writing`, the
-// clients avoid the lagging node, so that their writes continue. The writes make the snapshot sender limit
-// the rate at which it copies its state and sends the pieces.
+// clients use only the other nodes, so that their writes continue throughout. Those writes make the snapshot
+// sender limit the rate at which it copies its state and sends the pieces.
 std::uint64_t catch_up_over_faulty_links(std::uint64_t seed, bool keeps_writing) {
   SimulatedCluster cluster({.seed = seed}, {});
   cluster.start();

@@ -36,7 +36,7 @@ class MembersSoak : public ::testing::Test {
   }
 
   // Node 4 joins through --join, and node 5 is added with `parley cluster add`. Node 5 gets a new address,
-  // because the leader may still be dialing its address from before a removal. At that address, the leader
+  // because the leader may still be dialing its address from before a removal. At the old address, the leader
   // would find and add the node before the command does.
   void join_both() {
     cluster_.wipe(4);

@@ -1,7 +1,7 @@
 """Helpers for tests of erasure: a clock that skips hours, and a search of every byte in the nodes' data folders.
 
-A test enters a SkippingClock before it starts its nodes. Once the rows are deleted, it calls `advance(cluster, 12)` and
-then `wait_until_purged()`. Its CMake target must depend on parley_fault_preload.
+A test enters a SkippingClock before it starts its nodes. Once the rows are deleted, it skips 12 hours with
+`advance(cluster, 12)` and then calls `wait_until_purged()`. Its CMake target must depend on parley_fault_preload.
 """
 import contextlib
 import ctypes

@@ -119,8 +119,8 @@ void expect_recovers(FaultyFileSystem& disk, const AllowedContents& allowed, std
   EXPECT_EQ(content_of(opened.log, opened.recovered), found) << where;
 }
 
-// For all k and j, the power fails at operation k of the workload, and then at operation j of up to three
-// recoveries in a row.
+// For all k and j, the power fails at disk operation k of the workload. It then fails again at disk operation
+// j of the recovery, up to three times in a row.
 TEST(LogCrash, E_survives_power_failure_at_every_operation_of_workload_and_recovery) {
   bool finished = false;
   for (std::uint64_t k = 0; !finished; ++k) {

@@ -70,7 +70,7 @@ void flip(std::string& content, std::size_t at) {
 
 // Flips a bit in byte `at` of file `path`, and checks the result of recovery (J17). A flip in the last batch
 // is a torn tail, so that batch is dropped. A flip in the unused space after the last batch, including the
-// space behind the header of a preallocated segment, loses nothing. A flip anywhere else must be reported as
+// space after the header of a preallocated segment, loses nothing. A flip anywhere else must be reported as
 // damage in that file.
 void expect_recovery_after_flip(const SampleLog& sample, const BatchLocation& last_batch, bool last_is_seal,
                                 const std::string& path, std::size_t at,

@@ -53,7 +53,8 @@ class RandomLogRun {
     disk_.clear_faults();
     opened_.emplace(std::move(*opened));
     // The log may have opened although the injected fault fired. That fault may have been a power failure,
-    // after which the disk is unusable, so restart. has_injected() alone may refer to an earlier fault.
+    // after which the disk is unusable, so restart. `injects` is checked too, because has_injected() may
+    // still be true from an earlier fault.
     if (injects && disk_.has_injected()) {
       crash_or_kill();
       return;

@@ -35,7 +35,8 @@ struct ClusterOptions {
   std::vector<NodeAddresses> addresses;
   // Returns the path of the parleyd binary for a node's next start. If empty, this build's parleyd is used.
   std::function<std::string(int node)> program{};
-  // Given a node id, these return the words to put before the parleyd command, and the flags to append to it.
+  // Given a node id, `wrapper` returns the words to put before the parleyd command, and `extra_flags` returns
+  // the flags to append to that command.
   std::function<std::vector<std::string>(int node)> wrapper;
   std::function<std::vector<std::string>(int node)> extra_flags;
   // The addresses at which peers and clients reach each node. If empty, they are the same as `addresses`.
@@ -101,8 +102,9 @@ class Cluster {
   // "observer", which becomes the admin if the chat has no account yet. The wait functions below call
   // status(), so they register that account too.
   [[nodiscard]] std::optional<v1::GetStatusResponse> status(int node);
-  // Waits until all running nodes report the same leader and accept writes, and returns the leader's id.
-  // Aborts the test program if that takes more than two minutes.
+  // Waits until all running nodes report the same leader and accept writes, and returns the leader's id. A
+  // frozen node counts as running, so use wait_for_leader_among() to leave it out. Aborts the test program if
+  // that takes more than two minutes.
   int wait_for_leader();
   // Like wait_for_leader(), but considers only `nodes`. The other nodes may be partitioned away.
   int wait_for_leader_among(const std::vector<int>& nodes);
@@ -113,7 +115,7 @@ class Cluster {
   [[nodiscard]] std::uint64_t leader_term();
   // Waits until these nodes have applied at least `position`.
   void wait_until_applied(const std::vector<int>& nodes, std::uint64_t position);
-  // Returns the lowest id of a running node other than `leader`.
+  // Returns the lowest id of a running node other than `leader`. A frozen node counts as running.
   [[nodiscard]] int any_follower(int leader);
 
  private:

@@ -1,5 +1,6 @@
 // CostCounters holds the counts of a node's allocations, system calls and frames. A preloaded library
-// (count_preload.cc) updates them in a file that the test also maps.
+// (count_preload.cc) updates them in a file that the test also maps. The work of the node's search thread is
+// not counted.
 //
 // Any thread of either process may access the counters.
 #pragma once

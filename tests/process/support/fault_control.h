@@ -13,7 +13,8 @@ namespace parley::testing {
 // How a sync of a log file behaves. A sync is an fdatasync(), or a write to a file opened with O_DSYNC.
 enum class LogSync : std::uint32_t {
   works = 0,
-  // Returns EIO. As in Linux, the written pages then count as clean although they never reached the disk.
+  // Returns EIO. After a failed fdatasync(), the written pages count as clean although they never reached the
+  // disk, as in Linux.
   fails = 1,
   stalls = 2,  // Blocks until the test sets another value.
 };

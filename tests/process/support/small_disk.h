@@ -12,8 +12,8 @@ enum class LogDisk : std::uint8_t { separate, shared };
 
 class SmallDisk {
  public:
-  // Creates `data_folder` and mounts a tmpfs on it. With LogDisk::separate, also does so for the log's
-  // folder.
+  // Creates `data_folder` and mounts a tmpfs on it. With LogDisk::separate, mounts a second tmpfs on the
+  // log's folder.
   explicit SmallDisk(std::filesystem::path data_folder, LogDisk log = LogDisk::separate);
   ~SmallDisk();
   SmallDisk(const SmallDisk&) = delete;
@@ -25,7 +25,7 @@ class SmallDisk {
   // Deletes the filler file.
   void remove_filler();
   // Remounts the file system read-only, as the kernel does after a disk error, or writable again. No file may
-  // be open for writing.
+  // be open for writing. A separate file system for the log is not affected.
   void set_read_only(bool is_read_only);
 
  private:

@@ -16,9 +16,10 @@ namespace parley::testing {
 class ChatModel {
  public:
   void send(UserNumber sender, const Sent& message, std::uint64_t position);
-  // Returns the `ids` of messages that `reader` has received and not deleted, even if they were already read.
+  // Marks as read those of `ids` that `reader` has received and not deleted, and returns their ids. The
+  // result includes messages that were already read.
   std::vector<std::uint64_t> mark_read(UserNumber reader, const std::vector<std::uint64_t>& ids);
-  // Deletes the messages for `user` only. Returns the `ids` of those that `user` could see until this call.
+  // Deletes the messages for `user` only. Returns those of `ids` that `user` could see before this call.
   std::vector<std::uint64_t> remove(UserNumber user, const std::vector<std::uint64_t>& ids);
 
   [[nodiscard]] std::vector<SeenMessage> newest(UserNumber user, UserNumber peer, std::size_t limit) const;
