@@ -38,7 +38,7 @@ class SimulatedNode final : private Environment {
   std::unique_ptr<sim::FaultyFileSystem> disk;
   Members view;
   bool is_cut_off = false;
-  sim::Duration write_delay{100};       // How long a job of the disk takes in a run without faults.
+  sim::Duration write_delay{100};       // How long a disk job takes while `fault_percent` is 0.
   std::size_t incoming_blob_bytes = 0;  // Blob bytes sent to this node, including those that were lost.
   std::string warning;
 
@@ -49,9 +49,9 @@ class SimulatedNode final : private Environment {
   bool send(base::NodeId to, Message message) override;
   void read_referenced_blobs(unsigned first_bucket) override;
   void warn(const std::string& text) override { warning = text; }
-  // Runs `job` after `delay`, unless the process has ended by then.
+  // Runs `job` after `delay`, unless the node's current process run has ended by then.
   void run_later(sim::Duration delay, Job job);
-  // Implements RunJob.
+  // Implements RunJob (see write_queue.h): runs `work` after a delay, and afterwards `then`.
   void run_job(Job work, Job then);
 
   SimulatedCluster& cluster_;

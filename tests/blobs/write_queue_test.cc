@@ -84,9 +84,9 @@ struct DataDisk {
   sim::FaultyFileSystem disk;
 };
 
-// Writes `blobs` in two batches and checkpoints them, with `fault` at the disk operation `fault_at` and a
-// power failure at `power_fails_at`. Expects that every acknowledged blob survives. Returns whether the run
-// was over before the power failed.
+// Writes `blobs` in two batches and checkpoints them. `fault` and a power failure are injected after
+// `fault_at` and `power_fails_at` disk operations. Expects that every acknowledged blob survives. Returns
+// true if the run ended before the injected power failure was due.
 bool run_with_faults(const std::vector<Blob>& blobs, DiskFault fault, std::uint64_t fault_at,
                      std::uint64_t power_fails_at) {
   DataDisk data(fault_at * 1'000 + power_fails_at);

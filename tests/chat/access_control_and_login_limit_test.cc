@@ -38,8 +38,8 @@ class AccessControl : public ::testing::Test {
   Verdict reset_password(const LinkHash& link) {
     return apply_twice(ResetPassword{harness_.new_request_key(), origin_in(0), link, "new"});
   }
-  // Tries wrong passwords until the rate limit is reached. Returns how many attempts were allowed before
-  // that.
+  // Tries wrong passwords from the address origin_in(network) until the rate limit is reached. Returns how
+  // many attempts the limit allowed, up to 1,000.
   std::size_t fail_logins_until_limited(const testing::User& user, int network) {
     std::size_t allowed = 0;
     while (

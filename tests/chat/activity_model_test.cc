@@ -67,10 +67,12 @@ MessageFacts facts_of(const Message& message) {
 
 class ActivityModelCheck {
  public:
-  // If `sweeps_at_once` is false, the clean-up after a member has left is postponed at random.
+  // If `sweeps_at_once` is true, all pending Sweeps run after every step. Otherwise they run only after about
+  // one step in 20, so other commands can come before the clean-up for a member who has left.
   ActivityModelCheck(std::uint64_t seed, const FormatLimits& limits, bool sweeps_at_once)
       : sweeps_at_once_(sweeps_at_once), harness_(limits), model_(harness_.limits()), random_(seed) {
-    // The first account is the admin. The test never uses it, because it has an owner's rights in every room.
+    // The first account is the admin. The test never acts as the admin, who has an owner's rights in every
+    // room.
     harness_.create_account("admin");
     for (const char* name : {"ann", "bob", "cy", "di"}) {
       users_.push_back(harness_.create_account(name));

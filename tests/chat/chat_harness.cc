@@ -239,7 +239,8 @@ std::string ChatHarness::dump_state(const std::vector<std::string>& excluded_tab
 Reader& ChatHarness::read() {
   EXPECT_TRUE(machine_->commit().has_value());
   if (!reader_) {
-    // Without the journal, the reader caches nothing between snapshots, so it shows what SQLite holds.
+    // Without the change journal, the reader caches nothing between read snapshots, so it shows what SQLite
+    // holds.
     StateOptions uncached = options_;
     uncached.journal = nullptr;
     auto opened = Reader::open_for_test(uncached, limits_);

@@ -69,8 +69,8 @@ TEST(Durability, J3_RecoversFromCommitWithIoErrorAfterReopening) {
   fail_commit_and_recover(SQLITE_IOERR_WRITE, true);
 }
 
-// Each run fails at a different write, and the runs cover every third of the first 60 writes. The final state
-// must always equal that of a run without failures.
+// In each run, the disk begins to fail after a different number of writes: 0, 3, 6 and so on, up to 57. The
+// final state must always equal that of a run without failures.
 TEST(Durability, J3_ReachesTheSameStateAfterASampleOfWriteFailures) {
   ChatHarness twin;
   RandomWorkload workload(twin, 42);

@@ -21,11 +21,12 @@ class FaultVfs {
   // Lets the next `writes` writes succeed. All later writes fail with the SQLite error `code` until heal() is
   // called. A negative count disables the failures.
   void fail_writes_after(std::int64_t writes, int code);
-  // Restricts write failures to files whose path ends with `path_suffix`. Writes to other files are not
-  // counted. This affects only files that are opened after the call.
+  // Restricts the failures of writes, truncations and opens to files whose path ends with `path_suffix`, and
+  // to temporary files without a name. Writes to other files are not counted. This affects only files that
+  // are opened after the call.
   void fail_only_paths_ending_in(std::string path_suffix) { path_suffix_ = std::move(path_suffix); }
   void fail_syncs(bool fail) { syncs_fail_ = fail; }
-  // Truncations and opens fail only for the files that fail_only_paths_ending_in() selects.
+  // Unlike fail_syncs(), the next two methods obey fail_only_paths_ending_in().
   void fail_truncations(bool fail) { truncations_fail_ = fail; }
   void fail_opens(bool fail) { opens_fail_ = fail; }
   void heal();

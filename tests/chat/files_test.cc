@@ -23,7 +23,7 @@ class Files : public ::testing::Test {
     return harness_.apply(NoteChunk{ann_.principal(), file, ChunkNumber(number), size_bytes, hash, is_stored})
         .verdict;
   }
-  // Records the chunk's hash and then marks the chunk as stored. Each step is repeated, as by a retry.
+  // Records the chunk's hash and then marks the chunk as stored. Then repeats both steps, as a retry would.
   void store_chunk(FileId file, std::uint32_t number, std::uint32_t size_bytes = base::kChunkBytes) {
     for (const bool is_stored : {false, true, false, true}) {
       ASSERT_EQ(note_chunk(file, number, size_bytes, is_stored), Verdict::done);

@@ -1,5 +1,5 @@
-// Tests the rules for activity, threads and the audit log that state format 6 changes. A log of format 5 must
-// still produce the rows that it did before, so each rule is also tested in that format.
+// Tests the rules for activity, threads and the audit log that differ between state formats 5 and 6. A log of
+// format 5 must produce the same rows in every release, so the first test checks the rules of that format.
 #include <set>
 #include <string>
 

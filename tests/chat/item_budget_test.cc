@@ -1,5 +1,5 @@
-// Tests the budget that limits how many activity items clients' commands change in a second, and the Sweeps
-// that do the remaining work.
+// Tests the item budget, which limits how many activity items clients' commands change in a second, and the
+// Sweeps that make the changes that exceed it.
 #include <string>
 #include <utility>
 

@@ -12,8 +12,8 @@ namespace {
 using testing::ChatHarness;
 using testing::User;
 
-// Retries the command of the log entry `entry` by applying it again. Expects the original result `first`, no
-// new events and no changed rows.
+// Retries the command at the log position `entry` by applying it again. Expects the original result `first`,
+// no new events, and no changed rows outside the table `state`, which holds the applied position.
 void expect_retry(ChatHarness& harness, std::size_t entry, const CommandResult& first) {
   const std::string before = harness.dump_state({"state"});
   const std::size_t events = harness.events.size();

@@ -48,8 +48,8 @@ TEST(RoomUnreadCounter, CountsRecentMessagesOfOthersRegardlessOfEarlierQueries) 
 TEST(RoomUnreadCounter, CountsAmongTheNewestMessagesOfBothLanesTogether) {
   const AccountId reader(1);
   const AccountId other(2);
-  // Put 1,600 messages into two lanes, newest first: even ids into one lane and odd ids into the other. The
-  // reader has sent the newest ten, which must not count as unread.
+  // Put 1,600 messages into two lanes, newest first: even ids into one lane and odd ids into the other. Only
+  // the newest 1,000 are considered. Ten of those do not count as unread, because `reader` sent them.
   std::array<std::vector<MessageSender>, 2> lanes;
   for (std::uint64_t id = 1'600; id > 0; --id) {
     lanes.at(id % 2).push_back({MessageId(id), id > 1'590 ? reader : other});

@@ -110,8 +110,8 @@ TEST(StateHash, MatchesTheValueOfEarlierReleases) {
   EXPECT_EQ(harness.machine().hash(), (StateHash{.version = 1, .value = 0xfb93ca1ad75da5cb}));
 }
 
-// These commands exercise every rule that format 5 changed. A state in format 4 must still follow the old
-// rules, so its hash must equal the one that release 0.2 computed.
+// These commands exercise every rule that differs between formats 4 and 5. A state in format 4 must follow
+// the rules of format 4, so its hash must equal the hash that release 0.2 computed.
 TEST(StateHash, MatchesTheValueOfEarlierReleasesInFormat4) {
   ChatHarness harness;
   const auto ann = harness.create_account("ann");

@@ -32,8 +32,8 @@ class TeamFixture : public ::testing::Test {
   }
   void TearDown() override { EXPECT_EQ(harness_.machine().rehash_some(100'000), RehashStatus::agrees); }
 
-  // Applies the command twice. The retry must return the same result, and must neither change a row nor cause
-  // an event.
+  // Applies the command twice. The retry must return the same result and cause no event. It must change no
+  // row outside the table `state`, which holds the applied position.
   CommandResult run(const Command& command) {
     const CommandResult result = harness_.apply(command);
     const std::string rows = harness_.dump_state({"state"});

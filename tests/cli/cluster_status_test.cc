@@ -10,7 +10,8 @@
 namespace parley::cli {
 namespace {
 
-// Returns the note that node 1 prints for a cluster of three voters and one learner.
+// Returns the line below the status table, for a cluster of three voters and one learner in which
+// `working_voters` voters are healthy.
 std::string note_with_working_voters(std::uint32_t working_voters) {
   v1::GetStatusResponse status;
   status.set_node_id(1);

@@ -83,7 +83,8 @@ class FakeHttpServer {
 
 class Open : public ::testing::Test {
  protected:
-  // Puts a fake xdg-open on the PATH, which only writes its argument to a file. Also sets DISPLAY.
+  // Puts a fake xdg-open on the PATH, and sets DISPLAY to `display`. The fake only writes its argument to
+  // opened_file().
   void put_browser_on_the_path(const std::string& display) {
     std::ofstream(folder_.path() / "xdg-open")
         << "#!/bin/sh\necho \"$1\" > " << opened_file().string() << "\n";

@@ -31,8 +31,9 @@ constexpr const char* kRetryNotice = "outcome unknown, retrying";
 enum class FinalOutcome : std::uint8_t { done, refused_in_the_log, stays_unknown };
 
 // Scripts the attempts of one write. The first attempt fails as if its reply was lost. The second waits until
-// the CLI has printed its retry notice, and is then refused for overload, which does not settle the first
-// attempt. Later attempts get the given FinalOutcome.
+// the CLI has printed its retry notice, and is then refused for overload, which leaves the first attempt's
+// outcome unknown. Later attempts succeed, are refused by the state machine, or are refused for overload too,
+// as `final_outcome` says.
 class LostReply {
  public:
   explicit LostReply(FinalOutcome final_outcome) : final_outcome_(final_outcome) {}

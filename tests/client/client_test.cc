@@ -331,8 +331,8 @@ TEST(Client, RegeneratesRejectedRequestIdFromServerTime) {
 }
 
 // A client whose clock is days behind creates request ids so old that the server cannot tell whether they
-// were executed and then forgotten. The client has just generated the id and never sent it before, so it can
-// safely retry with a new one. The end of the test checks that the client does not replace an id that the
+// were executed and then forgotten. If the client has just generated such an id and sent it only once, it can
+// safely retry with a new id. The end of the test checks that the client does not replace an id that the
 // caller supplied.
 TEST(Client, RegeneratesRequestIdWhenClockIsDaysBehind) {
   constexpr std::int64_t kServerTime_ms = 1'800'000'000'000;

@@ -24,8 +24,8 @@ class ProbeHarness {
  public:
   explicit ProbeHarness(std::size_t servers) : client_(options(servers)), probe_(client_.impl(), 0, queue_) {}
 
-  // Passes a heartbeat with these values to the MajorityProbe, and returns the time at which its next request
-  // is due.
+  // Passes a heartbeat with these values to the MajorityProbe, and returns the time at which the probe's next
+  // request is due.
   [[nodiscard]] Time due_after_heartbeat(bool writable, std::optional<std::uint32_t> age_ms, Time now) {
     v1::Heartbeat heartbeat;
     heartbeat.set_writable(writable);

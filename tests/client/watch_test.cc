@@ -92,8 +92,9 @@ class Recorder final : public WatchHandler {
   std::vector<std::string> lines_;
 };
 
-// A fake Watch method that serves its n-th stream with the n-th function. The last stream stays open unless
-// its function returns an error.
+// A fake Watch method that serves its n-th stream with the n-th function of `stream_scripts`. A stream ends
+// when its function returns, except that the last function's stream stays open if that function returns OK.
+// Any further streams stay open and silent.
 class FakeWatchMethod {
  public:
   using StreamScript = std::function<grpc::Status(const v1::WatchRequest&, Writer&)>;

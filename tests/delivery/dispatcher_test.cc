@@ -60,7 +60,8 @@ class DispatcherTest : public ::testing::Test {
     }
     return dispatcher.take_due(now, std::numeric_limits<std::size_t>::max());
   }
-  // Runs a round that must start exactly one attempt, and ends that attempt. Returns its first notice.
+  // Runs a round that must start exactly one attempt, and ends that attempt with `outcome`. Returns the
+  // attempt's first notice.
   chat::Notice complete(Outcome outcome, std::int64_t retry_after_ms = 0) {
     const std::vector<Attempt> attempts = run_round();
     if (attempts.size() != 1) {

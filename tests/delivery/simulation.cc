@@ -466,7 +466,9 @@ class DeliverySimulation {
     return now().unix_ms - chat_.messages().at(message).sent_at_unix_ms;
   }
 
-  // Checks that a receiver's Retry-After is obeyed, and that the other receivers do not delay a healthy one.
+  // In a run without failovers, checks that a receiver's Retry-After is obeyed. If the run also has high
+  // limits (`is_roomy_`), checks that the other receivers do not delay a receiver that has always been
+  // healthy.
   void check_timing(const Attempt& attempt, const SimulatedReceiver& receiver) {
     const chat::ReceiverId id = attempt.receiver.id;
     check(has_failovers_ || now_ms_ >= receiver.asked_to_wait_until_ms, "Retry-After must be obeyed", id);

@@ -313,8 +313,8 @@ TEST_F(Connect, DuringStartupGrpcCallsWait) {
     }
     return frame.value_or(RawHttp2::Frame{});
   };
-  // The health check follows the call on the same connection, so its response shows that the call has
-  // arrived.
+  // The health check follows the LogIn call on the same connection, so the health check's response shows that
+  // the LogIn call has arrived.
   client.request(3, "/healthz", {});
   ASSERT_EQ(next_data().stream, 3U);
   (*starting)->serve(*api_.service, api_.node, metrics_);

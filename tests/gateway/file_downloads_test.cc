@@ -141,8 +141,8 @@ class FileServing : public GatewayFixture {
     return headers;
   }
 
-  // Sends a small call on a connection whose client has stopped reading bulk data. Returns how many bytes
-  // arrive before the response to that call.
+  // Requests /healthz with a high priority through `client`, which has stopped reading bulk data. Then
+  // resumes reading, and returns how many payload bytes arrive before the body of that response.
   [[nodiscard]] std::size_t bytes_ahead_of_a_call(const RawHttp2& client) const {
     constexpr std::uint32_t kCallStream = 999;
     const auto wait_for_node_progress = [this] {

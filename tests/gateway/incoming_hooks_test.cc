@@ -182,7 +182,8 @@ TEST_F(HookUrl, ALostResultIsRetriedWithoutPostingTwice) {
   EXPECT_EQ(message_count(), 1);
 }
 
-// Every error other than 503 means that nothing was posted.
+// A sender may conclude from any error other than 503 that nothing was posted. Here the first attempt has
+// posted the message, so the refusal of the retry must be reported as 503 and not as 404.
 TEST_F(HookUrl, ARefusedRetryIsA503IfTheFirstAttemptMayHavePosted) {
   api_.node.adjust_status([](node::NodeStatus& status) { status.leader = base::NodeId(); });
   api_.node.lose_next_reply();
@@ -311,9 +312,9 @@ class HookUrlWithOwnWorkers : public HookUrl {
       std::make_shared<gateway::IncomingHooks>(*api_.service, api_.node, loop_, workers_, limits_);
 };
 
-// A 503 makes the sender post again, which is harmless only if no attempt can have posted the message. So
-// while the workers' queue is full, a new post gets a 503, but a post whose outcome is unknown keeps
-// retrying.
+// A 503 makes the sender post again, which can duplicate the message if an earlier attempt has posted it. So
+// while the workers' queue is full, a new post gets a 503, but the node keeps retrying a post whose outcome
+// is unknown.
 TEST_F(HookUrlWithOwnWorkers, FullWorkersRefuseANewPostButNotOneThatMayHaveBeenPosted) {
   api_.node.adjust_status([](node::NodeStatus& status) { status.leader = base::NodeId(); });
   api_.node.lose_next_reply();

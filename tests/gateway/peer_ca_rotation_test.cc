@@ -67,7 +67,8 @@ TEST_F(PeerTransportRotation, ReplacesConnectionsWithoutLosingOrReorderingMessag
   std::jthread sender([&](const std::stop_token& stop) {
     while (!stop.stop_requested() && !HasFailure()) {
       sent += a_.peer->send(2, sent, 200'000) ? 1 : 0;
-      // The backlog fits into the link's queue, but exceeds what the kernel buffers.
+      // Keep up to 100 messages undelivered. That many fit into the link's queue, but not into the kernel's
+      // buffers.
       EXPECT_TRUE(wait_until([&] { return sent < b_.peer->recorder.received_from(1) + 100; }, 60s, 1ms));
     }
   });

@@ -48,7 +48,8 @@ class RawHttp2 {
                      encode(frame.flags, 1) + encode(frame.stream, 4) + frame.payload);
   }
 
-  // Each header name and value must be shorter than 127 bytes.
+  // Sends a POST if there is a body, and otherwise a GET. The path and each header name and value must be
+  // shorter than 127 bytes.
   void request(std::uint32_t stream, const std::string& path, const Headers& headers,
                const std::string& body = {}) const {
     Headers all = {{":method", body.empty() ? "GET" : "POST"},

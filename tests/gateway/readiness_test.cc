@@ -30,8 +30,8 @@ class SwitchableNode : public LocalNode {
   std::atomic<bool> has_majority = false;
 };
 
-// In a rolling restart, the next node stops as soon as this one reports ready. So a node that came back
-// without its log must not be ready until it is a voter again.
+// In a rolling restart, the operator stops the next node as soon as the restarted node reports ready. So a
+// node that came back without its log must not be ready until it is a voter again.
 TEST(Readiness, RequiresBeingVoterExceptInTwoNodeCluster) {
   const TestFolder folder;
   const LocalNode node(folder.path());

@@ -14,8 +14,9 @@ const std::string kCreateEve = R"({"name":"eve","password":"password one"})";
 
 class BehindProxy : public GatewayFixture {
  protected:
-  // Calls CreateAccount with the headers that a proxy would forward. Status 200, or 409 when the account
-  // already exists, shows that the Host and Origin checks passed.
+  // Calls CreateAccount with the headers that a proxy would forward. `site`, unless it is empty, is the value
+  // of Sec-Fetch-Site. Status 200, or 409 when the account already exists, shows that the Host and Origin
+  // checks passed.
   [[nodiscard]] HttpReply create_account(const std::string& host, const std::string& origin,
                                          const std::string& site = {}) const {
     Headers headers = {{"Host", host}, {"Origin", origin}};

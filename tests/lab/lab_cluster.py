@@ -125,7 +125,9 @@ class LabCluster:
         return [str(LAB), "client", "--protocol", self.protocol, "--servers", self.server_list(*servers), *timeout]
 
     def ask(self, *words: str, user: str = "", via: tuple[int, ...] = ()) -> Any:
-        """Runs one command in a new client, and returns its JSON. Each user's password is USER-secret."""
+        """Runs one command in a new client, and returns its JSON. The client knows only the servers `via`, by default 1
+        to 3. Each user's password is USER-secret.
+        """
         account = ["--user", user, "--password", f"{user}-secret"] if user else []
         done = subprocess.run([*self.client_command(*via), "--json", *account, *words], capture_output=True, text=True, timeout=TIMEOUT_S)
         result = json.loads(done.stdout)

@@ -9,8 +9,8 @@ endif()
 parley_test(lab_model_checker_search_test SOURCES model_checker/search_test.cc
   DEPENDS parley_lab_model_checker LABELS sim slow TIMEOUT 300)
 
-# Each planted bug is a program that contains the Raft core with one patched file. It cannot take the other files from
-# parley_raft, because a unity build compiles them together with the original of the patched file.
+# For each planted bug, a program is built from the Raft core with one patched file. The program cannot take the other
+# files from parley_raft, because a unity build compiles them together with the original of the patched file.
 set(plantable_files
   src/raft/membership.cc src/raft/internal/election_and_pre_vote.cc src/raft/internal/follower.cc
   src/raft/internal/leader.cc)

@@ -29,7 +29,7 @@ constexpr ServerId kThree{3};
 
 StepOutcome all_running() { return {.servers = {{.id = kOne}, {.id = kTwo}, {.id = kThree}}}; }
 
-// Returns the record of a schedule with one step.
+// Returns the record of a run whose schedule has one step. `after` describes the servers after that step.
 RunRecord record_of(std::vector<Event> events, StepOutcome after = all_running()) {
   return {.events = std::move(events), .start = all_running(), .steps = {std::move(after), all_running()}};
 }

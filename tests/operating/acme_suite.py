@@ -45,7 +45,8 @@ class Acme(AcmeTest):
         self.wait_for_certificate(1)
         self.assertEqual(len(self.pebble.issued()), 1)
 
-        # A node presents the certificate from its first connection on, even if its state never opens.
+        # A node keeps the certificate in its TLS folder, so it presents the certificate from its first connection on,
+        # even though its data folder is gone.
         self.nodes.kill_node(survivor)
         shutil.rmtree(self.nodes.data_folder(survivor))
         self.nodes.launch(survivor)

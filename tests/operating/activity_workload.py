@@ -106,7 +106,9 @@ class ActivityWorkload(RoomWorkload):
         return len(listed)
 
     def check(self) -> str:
-        """Checks every user's counts and activity items, and every thread's summary. Returns a summary."""
+        """Compares every user's counts and activity items, and every thread's summary, with the model. Returns a line
+        that describes the run.
+        """
         model = ActivityModel({room: [each.id for each in members] for room, members in self.members.items()})
         for position, in_model, arguments in sorted(self.journal, key=lambda write: write[0]):
             in_model(model, position, *arguments)

@@ -26,7 +26,10 @@ class Certificates(ProgramTest):
             self.issue_certificate(f"{name}/authority", "root", name, days, "DNS:ca.example.org", CA)
 
     def install(self, issuer: str = "issuer", with_issuer: bool = True, starts: str = "-1h", usage: str = "serverAuth") -> str:
-        """Writes a new certificate to the files that SETTINGS names, and returns it."""
+        """Writes a new certificate and key to the files that SETTINGS names, and returns the certificate. `issuer` is
+        the folder of the signing CA, whose certificate is appended if `with_issuer` is true. `starts` is the start of
+        the validity, as an offset from now for faketime.
+        """
         request = self.command("openssl", "req", *NEW_KEY_OPTIONS, "-keyout", "new.key", "-subj", "/CN=chat",
                                "-addext", "subjectAltName=IP:127.0.0.1", "-addext", f"extendedKeyUsage={usage}")
         leaf = self.command("faketime", "-f", starts, "openssl", "x509", "-req", "-CA", f"{issuer}/authority.crt",

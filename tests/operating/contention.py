@@ -30,7 +30,7 @@ def connect(port: int) -> http.client.HTTPConnection:
 
 
 def perform(connection: http.client.HTTPConnection, request: Request) -> int:
-    """Returns the HTTP status. A stream is closed after its first bytes."""
+    """Sends the request, and returns the HTTP status. For a stream, closes the connection after the first bytes."""
     connection.request("POST", request.path, request.body, request.headers)
     response = connection.getresponse()
     if request.is_stream:
@@ -119,7 +119,9 @@ def watching(port: int, token: str, count: int, marker: bytes, codec: str = "jso
 
 
 def bystander_latencies(port: int, token: str, name: str, is_done: Callable[[], bool]) -> list[float]:
-    """Sends a message and reads a page, in turn, until `is_done()`. Returns the time of each call in seconds."""
+    """Alternately sends a message to the account `name` and reads a page of messages, until `is_done()`. Returns the
+    duration of each call in seconds.
+    """
     requests = (ordinary_request("SendMessage", token, recipient=name, body="x" * 200),
                 ordinary_request("ListMessages", token, pageSize=20, newestFirst=True))
     latencies: list[float] = []

@@ -40,7 +40,9 @@ def request_id() -> str:
 
 
 def retry_while_unavailable(action: Callable[[], Any]) -> Any:
-    """Calls `action` until it succeeds. Retries only the errors that a stopped node or an election causes."""
+    """Calls `action` until it succeeds, or until wait_until() times out. Retries only the errors that a stopped node or
+    an election causes.
+    """
     def attempt() -> list[Any]:
         try:
             return [action()]

@@ -110,7 +110,7 @@ class Call:
 
 class Receiver(ServerThread):
     """Records the calls of outgoing hooks. A test sets the status and the JSON body for a path in `responses`. The
-    default is an empty response with the status 200.
+    default is an empty response with the status 200. With the status NO_RESPONSE, a call hangs.
     """
 
     def __init__(self, pem_file: Path) -> None:

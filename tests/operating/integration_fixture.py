@@ -100,7 +100,9 @@ class IntegrationTest(ProgramTest):
         return room
 
     def messages(self, **selection: object) -> list[Any]:
-        """Returns the messages that Ann sees in one conversation, oldest first, without the word joiners in their text."""
+        """Returns the messages that Ann sees, oldest first, without the word joiners in their text. `selection` holds
+        the fields of ListMessages that choose the conversation.
+        """
         found = retry_while_unavailable(lambda: list(self.nodes.pages(
             "MessageService/ListMessages", "messages", self.ann, self.any_node(), pageSize=500, **selection)))
         return [message | {"body": message["body"].replace(WORD_JOINER, "")} for message in found]

@@ -45,7 +45,9 @@ class ManualTest(ProgramTest):
         self.switch.ip("link add switch up type bridge")
 
     def step(self, comment: str, *machines: Machine, prelude: str = "", **variables: str) -> str:
-        """Runs the manual's shell block that starts with `comment` on each machine, and returns the output."""
+        """Runs the manual's shell block that starts with `comment` on each machine, and returns the output. The shell
+        code `prelude` runs before the block, and `variables` are added to the environment.
+        """
         print(f"{[machine.number for machine in machines]}: {comment}", flush=True)
         self.steps_run.add(comment)
         return "".join(machine.sh(prelude + self.steps[comment], **variables) for machine in machines)

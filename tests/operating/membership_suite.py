@@ -203,7 +203,7 @@ class Membership(ProgramTest):
         self.parley("cluster", "backup", backup, "--data", data)
         machines.stop()
         shutil.rmtree(data / "log")
-        (data / "log/lost+found").mkdir(parents=True)  # As on a mount point, --set-aside cannot remove this folder.
+        (data / "log/lost+found").mkdir(parents=True)  # This imitates a mount point, which --set-aside cannot remove.
 
         machines.launch(1, "--set-aside")
         self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 0)
@@ -213,7 +213,8 @@ class Membership(ProgramTest):
         shutil.rmtree(data / "log")
         machines.launch(1, "--restore", backup)
         self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 0)
-        # The message above says that the restored log can be moved to another disk.
+        # The refusal of the first --restore says that the restored log can be moved to another disk. Check that this
+        # works.
         (data / "log").symlink_to((data / "log").rename(machines.folder / "other-disk"))
         machines.launch(1)
         machines.wait_until_ready(1)

@@ -95,7 +95,8 @@ class Rooms(CliTest):
         token = register(node)
 
         def is_on_disk(ending: str) -> bool:
-            # SQLite creates and deletes the rollback journal when the index is created, before it holds any word.
+            # Skip SQLite's rollback journal, which could vanish before it is read. It exists only while the index is
+            # created, so it holds no words.
             files = [path for path in (node.folder / "n1").glob("search.db*") if path.name != "search.db-journal"]
             return any(ending.encode() in path.read_bytes() for path in files)
 

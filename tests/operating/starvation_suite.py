@@ -26,7 +26,7 @@ class Starvation(ProgramTest):
         self.token = register(self.node)
 
     def cpu_of(self, action: Callable[[], object]) -> tuple[float, float]:
-        """Returns the CPU seconds of the network thread and of the whole node."""
+        """Runs `action`, and returns the CPU seconds that the network thread and the whole node used meanwhile."""
         before = cpu_seconds(self.pid, "gateway"), cpu_seconds(self.pid)
         action()
         return cpu_seconds(self.pid, "gateway") - before[0], cpu_seconds(self.pid) - before[1]

@@ -238,8 +238,8 @@ TEST(CaRotationTest, WaitsForADeadMemberUntilItReturnsOrIsRemoved) {
       }
       cluster.run();
       cluster.expect_finished();
-      // The removed machine has received the key of `first_ca`, so the rotation must then end with a
-      // different CA. If node 3 returned instead, the rotation must end with `first_ca`.
+      // Node 3 has received the key of `first_ca`. If node 3 was removed, the rotation must therefore end
+      // with a different CA. If node 3 returned, the rotation must end with `first_ca`.
       EXPECT_EQ(base::to_hex(cluster.record().new_ca) != first_ca, is_removed);
     }
   }

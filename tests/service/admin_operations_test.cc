@@ -68,7 +68,7 @@ class ForwardingFollower : public LocalNode {
     leader_.api_handler()->on_call(std::move(call.call), call.deadline, std::move(done));
   }
   std::vector<node::CallToLeader> calls;
-  // The first `lost_responses` calls fail with an unknown outcome, and are not passed to `leader`.
+  // How many of the first forwarded calls fail with an unknown outcome, without being passed to `leader`.
   std::size_t lost_responses = 0;
   // If true, the next operation has an unknown outcome, as if this node had started it as the leader.
   bool is_losing_leadership = false;

@@ -1,6 +1,6 @@
 // Tests rule 16 of docs/protocol.md. A node whose state is unusable forwards most calls that need the state
-// to the leader's service. It still handles the other calls itself, and never forwards a call that a peer has
-// already forwarded.
+// to the leader's service. The node handles all remaining calls itself, and never forwards a call that a peer
+// has already forwarded.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -305,7 +305,7 @@ TEST_F(CallForwarding, ReturnsForwardingErrorsWithoutRetrying) {
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error(), lost);
   EXPECT_EQ(service_.load().calls_in_flight, 0U);
-  // The service forwards a call only once, even if that fails with another state error.
+  // The service forwards a call only once, even if the response says that the leader's state is unusable too.
   node_.forced_response = std::unexpected(base::refused(base::NodeProblem::state_failed, "It leads."));
   EXPECT_FALSE(call<v1::ListMessagesResponse>(v1::ListMessagesRequest(), alice_.authorization()));
   EXPECT_THAT(node_.forwarded_calls, SizeIs(2));

@@ -156,7 +156,8 @@ TEST_F(UnreadResponses, StreamResponsesAreBoundedAndNeverBlockWrites) {
   (void)api_.send(alice_, "alice", event);
 }
 
-// Charges each stream for a full queue and for the data being written, without allocating real responses.
+// For each stream, charges the response budget twice: for a full queue, and for the data that is being
+// written to the socket. No real responses are allocated.
 TEST(ResponseBudget, BoundsTheUnreadEventsOfTheMostStreamsThatANodeAllows) {
   const service::ServiceOptions options;
   const auto budget = std::make_shared<service::ResponseBudget>(options.max_response_bytes_in_flight);

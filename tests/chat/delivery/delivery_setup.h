@@ -42,8 +42,8 @@ class DeliverySetup {
     return bot;
   }
 
-  // Creates a hook. The caller sets its kind, its bot and any filters, such as `room`. This function fills in
-  // the rest.
+  // Creates a hook. The caller sets the hook's kind, its bot and any filters, such as `room`. This function
+  // fills in the other fields.
   HookId create_hook(CreateHook hook) {
     hook.request = harness_.new_request_key();
     hook.principal = admin_.principal();

@@ -92,7 +92,7 @@ class IntegrationFixture : public TeamFixture {
   }
   // Returns the newest audit log entry that records an admin's action.
   AuditEntry newest_audit_entry() { return harness_.read().audit_log(true, {}).value().items.at(0); }
-  // Expects that the newest entry records an action of Ann at the position `at`.
+  // Expects that newest_audit_entry() records `action` by Ann, at the log position `at`.
   void expect_audited(Position at, AuditAction action, AccountId subject, std::uint64_t object = 0) {
     const AuditEntry entry = newest_audit_entry();
     EXPECT_EQ(entry.position, at);

@@ -428,9 +428,10 @@ TEST_F(SearchIndexTest, SkippingShardsLosesNoHitThroughRandomChangesPurgesAndRes
       victim->second = words;
       change(victim->first, MessageChange::edit, joined_by_spaces(words));
       if (action == 9) {  // Test that a reopened index ignores a stored filter that predates this edit.
-        // Earlier edits may have invalidated filters. A purge builds new filters, so purge all dirty shards
-        // before this edit is indexed. The purge() helper is not enough: it only finishes the current pass
-        // over the shards, and a shard that this pass has already visited may be dirty again.
+        // The shard must have a valid filter before this edit is indexed, but earlier edits may have
+        // invalidated it. A purge builds new filters, so purge all dirty shards first. The purge() helper is
+        // not enough: it only finishes the current pass over the shards, and a shard that this pass has
+        // already visited may be dirty again.
         while (index_->needs_purge()) {
           ASSERT_TRUE(index_->purge_step().has_value());
         }
@@ -548,7 +549,8 @@ TEST_F(SearchIndexTest, PhraseOfCommonWordsReadsOnlyTheMessagesThatHaveItsPairs)
 }
 
 // The index looks up a prefix such as "plan*" in FTS5 only if the rest of the query matches many messages of
-// a shard, as "talk" does. If it matches few, as "rare" does, the search checks their text instead.
+// a shard, as "talk" does. If the rest matches few messages, as "rare" does, the search looks for the prefix
+// in the text of those messages instead.
 TEST_F(SearchIndexTest, PrefixNarrowsBothRareAndCommonWords) {
   const MessageId id = post("rare planet talk");
   post("rare talk");

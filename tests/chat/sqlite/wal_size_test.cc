@@ -84,7 +84,8 @@ TEST_F(WalSize, ApplyingWaitsForBackgroundCheckpointThatFallsFarBehind) {
 }
 
 // The reader holds a read snapshot across each commit until SQLite's WAL is just past the checkpoint
-// threshold. It therefore blocks the first checkpoint, and then stops reading.
+// threshold, and so blocks the first checkpoint. After that, nothing reads, so a repeated checkpoint can
+// succeed.
 TEST_F(WalSize, CheckpointThatAReaderHasBlockedIsSoonRepeated) {
   const auto machine = StateMachine::open(options_);
   ASSERT_TRUE(machine);

@@ -19,7 +19,8 @@ class Safety : public testing::Test {
     history_ = initial_history(nodes_[0]);
   }
 
-  // Returns a node that has synced a log whose entries have the given terms.
+  // Returns a follower in the term `term`, with the commit index `commit`. Its log is fully synced, and has
+  // one entry for each element of `entry_terms`.
   NodeFacts follower(std::uint8_t term, std::initializer_list<std::uint64_t> entry_terms,
                      std::uint8_t commit) {
     std::vector<raft::Entry> entries;

@@ -74,7 +74,8 @@ class ScriptedCluster {
 
   // Returns and forgets the requests and replies that were not periodic, each as "1>2 Election".
   Texts take_traffic() { return std::exchange(traffic_, {}); }
-  // Returns and forgets the notes, each as "3 becomes the leader".
+  // Returns and forgets the events that were reported through Environment::note(), each as "3 becomes the
+  // leader".
   Texts take_notes() { return std::exchange(notes_, {}); }
 
  private:

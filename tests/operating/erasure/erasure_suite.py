@@ -29,7 +29,9 @@ class Erasure(CliTest):
         self.run_as("bob", "join", name)
 
     def post(self, user: str, place: str, mark: str) -> list[str]:
-        """Sends a message with a file, and edits it. Returns a unique text from each version and from the file."""
+        """Sends a message with a file to the conversation `place`, and edits the message. Returns four unique texts
+        that begin with `mark`: one from each version of the message, one from the file's name, and the file's content.
+        """
         first, edited, name, content = texts = [f"{mark}{part}qx" for part in ("first", "edited", "name", "content")]
         (self.folder / f"c{name}").write_text(content)
         # The search index omits the prefix that neighboring words share. The different first letters (a, b and c) keep

@@ -202,7 +202,8 @@ class FileStoreSuite(FileStoreTest):
             with self.s3.lock:  # While the test holds this lock, the store responds to no request.
                 writes = [pool.submit(self.nodes.call, "FileService/WriteFile", self.token, 1, fileId=file, data="AAAA") for _ in range(capacity + 1)]
                 self.assertIn("This node is too busy", str(next(as_completed(writes, TIMEOUT_S)).exception()))
-            # The queue can fill before each of the workers has taken an upload from it.
+            # More than one upload may be refused, because the queue can fill before every worker has taken an upload
+            # from it.
             self.assertLessEqual(sum("too busy" in str(write.exception()) for write in writes), 1 + workers)
         self.upload(2_000)
         self.assert_files_open()

@@ -17,8 +17,8 @@ ATTEMPTS_PER_ADDRESS = 2_000
 
 class FailedLogins(ProgramTest):
     def try_wrong_passwords(self, name_of: Callable[[int], str], budget: int) -> None:
-        """Floods the cluster with wrong passwords. At most `budget` may get past the rate limit, and ann must still be
-        able to log in.
+        """Floods the cluster with wrong passwords. Each address makes its n-th attempt for the account `name_of(n)`. At
+        most `budget` attempts may get past the rate limit, and ann must still be able to log in.
         """
         cluster = self.cluster(3)
         cluster.start()

@@ -174,7 +174,9 @@ class ByHand(ManualTest):
             self.step("on the other machine, with the join token in CODE", node, CODE=code.strip())
 
     def expect_failover(self, *signals: str) -> None:
-        """For each signal, sends it to the node that served the last call, and waits until ten calls in a row succeed."""
+        """For each signal: sends it to the node that currently serves the laptop, waits until ten calls in a row
+        succeed, and restarts that node.
+        """
         get_status = ("curl -fsS --max-time 3 --cacert authority.crt -H 'Origin: https://chat.example.org' --json {} --oauth2-bearer "
                       "$(grep ^token .config/parley/default.toml | cut -d\\' -f2) https://chat.example.org/parley.v1.ClusterService/GetStatus")
         for signal in signals:

@@ -104,7 +104,9 @@ def time_when(condition: Callable[[], object], interval_s: float) -> float:
 
 
 def send_totals(cluster: Cluster) -> list[float]:
-    """Returns the time, the number of sends that the members have acknowledged, and the sum of their latencies."""
+    """Returns the current time, the number of SendMessage calls that the members have answered, and the sum of their
+    latencies in seconds.
+    """
     text = b"".join(cluster.request(node, "GET", "/metrics")[2] for node in MEMBERS).decode()
     return [time.monotonic(), *(sum(map(float, re.findall(rf'duration_seconds_{total}\{{method="[^"]*SendMessage"\}} (\S+)', text)))
                                 for total in ("count", "sum"))]

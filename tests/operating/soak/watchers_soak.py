@@ -19,7 +19,7 @@ from room_workload import start_with_users
 from watchers.watch_clients import Member, WatchClients, create_rooms
 
 HEARTBEAT_INTERVAL_S = 2
-SENDS = 15  # The pauses between the sends of a round add up to one heartbeat interval.
+SENDS = 15  # The number of sends in a round. They are spread over one heartbeat interval.
 SENDS_AFTER_KILL = 20
 SPARE_DESCRIPTORS = 600
 FAN_OUT = "from a send to the room's last watcher, median, ms"

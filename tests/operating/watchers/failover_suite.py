@@ -16,7 +16,10 @@ SEND_INTERVAL_S = 0.1
 
 class Failover(ProgramTest):
     def check_failover(self, nodes: int, watches: int, watches_leader: bool) -> None:
-        """Fails if a send fails, or if a watch misses a message, repeats one, gets another account's or must resync."""
+        """Kills the node that holds the watches: the leader if `watches_leader` is true, and otherwise a follower.
+        Fails if a send fails, or if a watch misses a message, receives one twice, receives another account's message or
+        must resync.
+        """
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
         cluster = self.cluster(nodes)
         users = start_with_users(cluster, ACCOUNTS + SENDERS)

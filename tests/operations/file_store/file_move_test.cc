@@ -195,7 +195,8 @@ class FileMove : public ::testing::Test, public FileWorkload {
   }
   void TearDown() override { EXPECT_EQ(cluster.has_lost_file, expects_loss_); }
 
-  // Returns an opener that runs a complete move back to the nodes before it opens the store.
+  // Returns a function that opens the store, but first moves all files back to the nodes. The move thus
+  // overtakes the operation that calls this function.
   OpenStore overtaken_opener() {
     return [this](const node::FileStorageRecord& record) {
       cluster.place = FilePlace::nodes;

@@ -141,7 +141,8 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
     });
   }
   MemberReports ask_members(const std::string& /*request*/) override {
-    // Safety must not depend on the count of surplus blobs, so the count is sometimes wrong.
+    // Safety must not depend on the count of surplus blobs, so while faults are on, the count is often
+    // wrongly reported as zero.
     const auto report = [this] {
       return MemberReport{.place = place,
                           .surplus_blobs = has_faults && schedule.one_in(2) ? 0 : disk.size(),
