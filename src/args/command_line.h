@@ -1,5 +1,5 @@
-// The command-line parser. It passes each value to its ValueParser unchanged: it never splits, unquotes or
-// drops anything.
+// The command-line parser. It passes each value to its ValueParser without splitting, unquoting or trimming
+// it. Only a flag's value is converted, to "true" or "false".
 //
 // An option may appear anywhere after the name of the command that declares it, with two exceptions:
 // - A free-text argument (Arity::text) extends to its last word, so options must come before or after the

@@ -38,7 +38,7 @@ namespace parley::args {
 // Accepts sizes such as 500, 200MB, "1.5 g" and 1GiB.
 [[nodiscard]] ValueParser size_into(std::optional<std::uint64_t>& into_bytes);
 
-// Returns the whole number in `value`, or a message for the user.
+// Returns the whole number in `value`, which must be at least `min`, or a message for the user.
 [[nodiscard]] std::expected<std::uint64_t, std::string> parse_whole_number(std::string_view value,
                                                                            std::int64_t min);
 // Accepts a whole number from `min` to `max`, and passes it to `store`.

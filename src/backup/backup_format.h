@@ -47,8 +47,9 @@ class Packer {
  public:
   explicit Packer(const Contents& contents);
   ~Packer();
-  // Pass the whole state to pack(), in pieces, and then each blob to pack_blob(). Each call returns the next
-  // bytes of the backup, which may be empty. The last call's result includes the trailer.
+  // Pass the whole state to pack(), in pieces, and then each blob to pack_blob(). An empty blob marks a
+  // missing one. Each call returns the next bytes of the backup, which may be empty. The last call's result
+  // includes the trailer.
   [[nodiscard]] std::string pack(std::string_view state);
   [[nodiscard]] std::string pack_blob(std::string_view blob);
 

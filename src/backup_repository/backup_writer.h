@@ -5,7 +5,8 @@
 // checked, even if it is stored already, because a restore needs every piece, and finds the blobs only
 // through the indexes. A stored blob is normally only looked up in a listing, which reveals a missing or
 // truncated object. In each backup, a spot check reads a different part of the stored blobs, about 1/256 of
-// their total size. A damaged object is written again, which also repairs the earlier backups that share it.
+// their total size. After damage was found, a full check reads them all. A damaged object is written again,
+// which also repairs the earlier backups that share it.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +21,8 @@
 namespace parley::backup_repository {
 
 // Where the spot check of the next backup continues. The spot checks of successive backups go through the
-// stored blobs in order of id. Each backup has an allowance of bytes to read: 1/256 of their total size.
+// stored blobs in order of id. Each backup has an allowance of bytes to read: 1/256 of the total size of
+// those blobs.
 struct SpotCheckProgress {
   std::uint32_t next_key = 0;  // The ObjectId::sort_key() at which the next spot check begins.
   // The rest of the allowance, which was too small for the next blob. It is added to the next backup's

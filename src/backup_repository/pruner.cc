@@ -23,7 +23,8 @@ void keep_only_owned(std::vector<ListedBackup>& backups, const Ownership& owners
   std::set<base::ClusterId> owned(ownership.predecessors.begin(), ownership.predecessors.end());
   std::set<base::ClusterId> seen;
   for (const ListedBackup& backup : backups) {
-    // Only a cluster's newest backup counts, because an older one may have been dated in the future.
+    // A predecessor counts as still running if its newest backup is later than `since_unix_s`. Its older
+    // backups are not consulted, because a wrong clock may have dated one of them in the future.
     const base::ClusterId& cluster_id = backup.summary->contents.cluster_id;
     if (seen.insert(cluster_id).second && creation_time_of(backup) > ownership.since_unix_s) {
       owned.erase(cluster_id);

@@ -15,7 +15,7 @@
 
 namespace parley::backup_repository {
 
-// Says which backups a cluster may prune: its own, and those of the clusters that it has replaced.
+// Says which backups a cluster may prune: its own, and those of its predecessors that have stopped.
 struct Ownership {
   base::ClusterId cluster_id;
   std::vector<base::ClusterId> predecessors;  // The clusters from whose backups this cluster was restored.

@@ -1,5 +1,5 @@
-// Finds the data objects that backups refer to, in bounded memory. Garbage collection deletes all other
-// data objects, and verification checks each of these objects once, however many backups share it.
+// Finds the data objects that backups refer to, in bounded memory. Verification checks each of these objects
+// once, however many backups share it. Garbage collection deletes all other data objects.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // RepositoryLock keeps garbage collection from deleting objects that an unfinished backup relies on, also
-// when different clusters share a location. Any number of clusters can hold a write lock at once, but a
-// collection runs alone.
+// when different clusters share a location. Any number of clusters can hold a write lock at once, but the
+// lock for garbage collection excludes all other locks.
 //
 // Each lock is stored as an object in the repository, under "locks/". A process first creates its own lock
 // and then lists the others, so of two processes that start together at least one sees the other. A process

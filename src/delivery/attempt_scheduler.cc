@@ -45,9 +45,9 @@ void AttemptScheduler::on_attempt_ended(const ReceiverGroup& group) {
   change_group(group, [](GroupState& state) { --state.in_flight; });
 }
 
-// Returns whether the overall limits allow another attempt for a receiver of this class. An eighth of
-// `max_in_flight_` is reserved for responsive receivers. Failing and hanging receivers together may use only
-// half of `max_in_flight_`.
+// Returns whether the overall limits allow another attempt for a receiver with this `responsiveness`. An
+// eighth of `max_in_flight_` is reserved for responsive receivers. Failing and hanging receivers together may
+// use only half of `max_in_flight_`.
 bool AttemptScheduler::has_space_for(Responsiveness responsiveness) const {
   const std::size_t reserved = responsiveness == Responsiveness::responsive ? 0 : max_in_flight_ / 8;
   return in_flight_ < max_in_flight_ - reserved &&
@@ -55,9 +55,9 @@ bool AttemptScheduler::has_space_for(Responsiveness responsiveness) const {
 }
 
 // Returns whether a group may start another attempt. Each group has a share of 1/64 of `max_in_flight_`, and
-// may exceed it only while more than a quarter of `max_in_flight_` is unused. A group of hanging receivers
-// may never exceed its share. A few attempts are enough to notice that their server has recovered, and each
-// further attempt would waste an encryption and then time out.
+// may exceed it only while more than a quarter of `max_in_flight_` is unused. A group of hanging receivers is
+// always limited to its share: a few attempts are enough to notice that their server has recovered, and each
+// further attempt would waste the work of encrypting or signing a request, and then time out.
 bool AttemptScheduler::has_space_in_group(Responsiveness responsiveness, std::size_t group_in_flight) const {
   const std::size_t share = std::max<std::size_t>(max_in_flight_ / 64, 1);
   return group_in_flight < share ||

@@ -34,7 +34,8 @@ class Dispatcher {
   // Returns the scan that continues after the *head*, which is the newest position that has been scanned.
   [[nodiscard]] chat::ScanRequest live_scan() const;
   // Returns a scan for receivers that are behind the head, or nullopt if none of them can take more notices.
-  // next_due_steady_ms() does not cover these scans, so after each of them call this again without waiting.
+  // next_due_steady_ms() does not cover these scans, so after each such scan, call this function again
+  // without waiting.
   [[nodiscard]] std::optional<chat::ScanRequest> catch_up_scan();
   // Takes the result of either kind of scan. `is_online` returns whether an account has an open watch.
   void on_scan(const chat::ScanResult& result, const std::function<bool(chat::AccountId)>& is_online,

@@ -275,7 +275,8 @@ void RetryQueue::resume_if_half_empty() {
   is_paused_ = is_paused_ && entries_.size() - set_aside_count() > capacity() / 2;
 }
 
-// Without this, thousands of subscriptions would keep the memory of a backlog long after an outage has ended.
+// Frees the memory of an empty queue. Otherwise thousands of subscriptions would keep the memory of a backlog
+// long after an outage has ended.
 void RetryQueue::free_memory_if_empty() {
   if (entries_.empty()) {
     entries_.shrink_to_fit();

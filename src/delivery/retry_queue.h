@@ -46,8 +46,8 @@ class RetryQueue {
   // A queue pauses when a notice does not fit, and then takes no scan results until it is half empty.
   [[nodiscard]] bool is_paused() const { return is_paused_; }
   // Adds this receiver's notices from one scan to the queue. They must be sorted by Notice::first. The scan
-  // must have begun at or before scanned(), and it ended at `through`. Returns the number of messages that
-  // were dropped because they had already expired.
+  // must have begun at or before scanned(), and it ended at `through`. If `is_online` is true, pushes get the
+  // read wait. Returns the number of messages that were dropped because they had already expired.
   [[nodiscard]] std::uint64_t take_scan(std::span<const chat::Notice* const> notices, base::Position through,
                                         bool is_online, Now now);
 
@@ -85,7 +85,7 @@ class RetryQueue {
     chat::Notice notice;
     // For a push, the end of its read wait. For a call that is set aside, the end of its own backoff.
     std::int64_t not_before_ms = 0;
-    // How often the hook has refused this call. Once the call is set aside, every failure counts.
+    // The number of times that the hook refused this call, plus any other failures since it was set aside.
     std::uint32_t failures = 0;
     bool is_set_aside = false;
     bool is_in_flight = false;
@@ -101,7 +101,7 @@ class RetryQueue {
   [[nodiscard]] bool add_call(const chat::Notice& notice, Now now);
   [[nodiscard]] std::int64_t ready_at_ms(const Entry& entry) const;
   [[nodiscard]] Entry& choose_call(std::int64_t now_ms);
-  // Starts the backoff after a failed attempt at `entry`. Returns whether it has set the call aside.
+  // Starts the backoff after a failed attempt at `entry`. Returns true if this failure sets the call aside.
   [[nodiscard]] bool on_failure(Entry& entry, const AttemptEnd& end, std::int64_t now_ms);
   void resume_if_half_empty();
   void free_memory_if_empty();

@@ -16,16 +16,17 @@ struct NodeAddresses {
   std::string peer;
   std::string web_app;
 
-  // Returns true if all three addresses are loopback addresses. The checks then do not ask for TLS.
+  // Returns true if all three addresses are loopback addresses. The checks then do not warn about missing
+  // TLS.
   [[nodiscard]] bool are_all_loopback() const;
   // Returns true if the node's peer address is on the network, but its client address is a loopback address.
   // Another machine that dialled that client address would reach its own node instead.
   [[nodiscard]] bool hides_client_port() const;
 };
 
-// Fetches a node's metrics and builds a report from them. Returns nullopt if the node does not respond before
-// the deadline. `cluster_id` is the local node's cluster id, which is used to detect that the probed node
-// belongs to another cluster.
+// Fetches a node's metrics and builds a report from them. Returns nullopt if the node has no client address,
+// or if its metrics cannot be fetched before the deadline. `cluster_id` is the local node's cluster id, which
+// is used to detect that the probed node belongs to another cluster.
 [[nodiscard]] std::optional<NodeReport> probe_node(const NodeAddresses& addresses,
                                                    const std::string& cluster_id,
                                                    std::chrono::steady_clock::time_point deadline);

@@ -112,7 +112,9 @@ bool is_last_backup_elsewhere(const BackupState& backups) {
 }
 
 std::string describe_last_backup(const BackupState& backups, std::int64_t now_unix_s) {
-  // This node cannot know whether a folder that only another node uses is shared, so it names that node.
+  // Name the node that made the backup if the folder may exist only on that node's machine. That is so for a
+  // folder on a local disk, and for any folder other than this node's backup-to, which this node cannot
+  // examine.
   const bool names_node = is_last_backup_elsewhere(backups) ? backups.last_good_location.starts_with('/')
                                                             : backups.is_on_local_disk;
   return fmt::format("the last good backup is {} old, in {}{}",

@@ -20,7 +20,8 @@ void declare_items(void* declared, std::size_t count) {
 }
 
 // cbor_load() allocates as much memory as an array or a map declares, and recurses into nested items. This
-// pass uses the streaming decoder, which does neither, to check the first item before it is loaded.
+// function uses the streaming decoder, which does neither, to check the first item and everything nested in
+// it before cbor_load() runs.
 bool is_within_cbor_limits(std::string_view bytes) {
   cbor_callbacks callbacks = cbor_empty_callbacks;
   callbacks.array_start = declare_items;

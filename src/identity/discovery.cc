@@ -12,8 +12,8 @@ namespace {
 constexpr std::size_t kMaxProviderUrlBytes = 2048;
 constexpr std::string_view kDiscoveryPath = "/.well-known/openid-configuration";
 
-// Returns whether `url` is a well-formed HTTPS URL without a fragment. Discovery checks each endpoint itself,
-// because the authorization URL goes to browsers, so the outbound client never checks it.
+// Returns whether `url` is a well-formed HTTPS URL without a fragment. Discovery cannot leave this check to
+// the outbound client, because only browsers request the authorization URL.
 bool is_https_url(const std::string& url) {
   return url.starts_with("https://") && url.size() <= kMaxProviderUrlBytes && !url.contains('#') &&
          std::ranges::all_of(url, [](unsigned char byte) { return byte > ' '; }) &&

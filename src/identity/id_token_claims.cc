@@ -8,7 +8,8 @@ namespace {
 constexpr double kClockToleranceSeconds = 60;
 constexpr std::size_t kMaxSubjectBytes = 255;
 
-// A token with several audiences must name this client as the party to which it was issued.
+// Whether this client is among the token's audiences. If the token has several audiences or has the claim
+// `azp` (the party to which it was issued), `azp` must name this client too.
 bool is_for_client(const Json& claims, std::string_view client_id) {
   const Json& audience = member(claims, "aud");
   const bool needs_party = audience.size() > 1 || !member(claims, "azp").is_null();

@@ -43,8 +43,9 @@ struct Assertion {
   std::string signature;
 };
 
-// Returns the authenticator's sign count. Synchronized passkeys usually report zero, so the count cannot
-// prevent a replay, and the caller must accept each challenge only once.
+// Verifies the assertion with the registered Passkey::public_key, and returns the authenticator's sign count.
+// Synchronized passkeys usually report zero, so the count cannot prevent a replay, and the caller must accept
+// each challenge only once.
 [[nodiscard]] Result<std::uint32_t> verify_assertion(const RelyingParty& party, std::string_view challenge,
                                                      std::string_view public_key, const Assertion& assertion);
 

@@ -17,7 +17,7 @@ Result<Provider> ProviderCache::get(const ProviderHttp& http, const std::string&
   {
     const std::scoped_lock lock(mutex_);
     const auto found = entries_.find(issuer);
-    // The age is negative if the clock has been set back.
+    // std::abs() also makes the entry expire if the clock has been set far back.
     if (found != entries_.end() && std::abs(unix_ms - found->second.fetched_unix_ms) < kCacheLifetimeMs) {
       return found->second.provider;
     }

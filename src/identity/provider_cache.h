@@ -1,5 +1,6 @@
 // Caches the results of discovery for a few issuers. Private to this layer, and thread-safe. No lock is held
-// during a request, so a slow provider never delays a thread that is asked to stop.
+// during a request, because a thread that waited for the lock could not be stopped while the provider is
+// slow.
 #pragma once
 
 #include <cstdint>

@@ -19,7 +19,8 @@ struct ProviderHttp {
   std::string_view trusted_cas_pem;
   std::stop_token stop;
 
-  // Applies the address rules and the limits. A status that signals a temporary failure becomes an error.
+  // Sends the request under the address rules, with a timeout and a limit on the response's size. A status
+  // that signals a temporary failure (408, 429 or 5xx) becomes an error.
   [[nodiscard]] Result<outbound::Response> send(outbound::Request request, std::string_view resource) const;
   [[nodiscard]] Result<Json> fetch_json(outbound::Request request, std::string_view resource) const;
 };

@@ -19,9 +19,10 @@ namespace parley::identity {
 [[nodiscard]] std::string totp_uri(std::string_view secret, std::string_view issuer,
                                    std::string_view account);
 
-// Returns the number of the step whose code was typed, if that is the previous, current or next step.
-// Ignores spaces and dashes, and accepts full-width digits. To accept each code only once, the caller must
-// require a later step than the last one that it accepted.
+// Compares `typed_code` with the codes of the previous, current and next 30-second step. Returns the number
+// of the matching step, counted from 1970, or nullopt. Ignores spaces and dashes, and accepts full-width
+// digits. To accept each code only once, the caller must require a later step than the last one that it
+// accepted.
 [[nodiscard]] std::optional<std::uint64_t> match_totp(std::string_view secret, std::string_view typed_code,
                                                       std::int64_t unix_ms);
 

@@ -33,7 +33,8 @@ class LeaderPoller {
 
   // Returns the leader of the highest term in which a leader was seen, or nullopt if none was seen yet.
   [[nodiscard]] std::optional<LeaderInfo> latest() const;
-  // Like latest(), but first waits up to `timeout` for a result that was requested at or after `moment`.
+  // Like latest(), but first waits up to `timeout` until a poll that began at or after `moment` reports a
+  // leader.
   [[nodiscard]] std::optional<LeaderInfo> latest_after(std::chrono::steady_clock::time_point moment,
                                                        std::chrono::milliseconds timeout) const;
 

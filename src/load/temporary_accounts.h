@@ -33,9 +33,9 @@ class TemporaryAccounts {
   [[nodiscard]] std::vector<Account> all() const;
   [[nodiscard]] std::size_t count() const { return entries_.size(); }
 
-  // Deletes all accounts that this object created, and returns those that may still exist. `call.timeout`
-  // applies to all deletions together. Each account is deleted with its own session token, so this method
-  // overwrites the token of the client that was passed to the constructor.
+  // Deletes all accounts that this object created, and returns those that may still exist. `call.timeout` (by
+  // default 10 seconds) applies to all deletions together. Each account is deleted with its own session
+  // token, so this method overwrites the token of the client that was passed to the constructor.
   [[nodiscard]] std::vector<LeftoverAccount> remove(client::CallOptions call);
 
  private:

@@ -53,8 +53,8 @@ class WatchStream {
   WatchStream(boost::asio::io_context& loop, StreamObserver& observer, StreamTarget target,
               std::uint32_t seed);
 
-  // Connects to `server`. Whenever a connection fails or ends, the stream tries a random other server after a
-  // random pause.
+  // Connects to the node with the index `server` in StreamTarget::servers. Whenever a connection fails or
+  // ends, the stream tries a random other server after a random pause.
   void start(std::size_t server);
   void stop();
 

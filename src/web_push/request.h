@@ -19,7 +19,8 @@ enum class Urgency : std::uint8_t { very_low, low, normal, high };
 
 struct PushOptions {
   // How long the push service keeps the push for a device that is offline. The value is clamped to between
-  // one second and 28 days. Zero would make the service drop the push unless the device is connected.
+  // one second and 28 days. The minimum is not zero, because the service would then drop the push unless the
+  // device is connected.
   std::chrono::seconds time_to_live = std::chrono::hours(24);
   Urgency urgency = Urgency::high;
   SizeLimit size_limit = SizeLimit::normal;

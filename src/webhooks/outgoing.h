@@ -16,8 +16,8 @@
 
 namespace parley::webhooks {
 
-// Identifies the call of one hook for the log entry at one position. Every node derives the same id from it,
-// so a receiver can recognize a call that is repeated after a failover.
+// Identifies the call of one hook for the log entry at one position. Every node derives the same `webhook-id`
+// from these fields, so a receiver can recognize a call that is repeated after a failover.
 struct CallId {
   base::ClusterId cluster;
   std::uint64_t hook = 0;
@@ -38,8 +38,8 @@ struct Call {
 [[nodiscard]] std::expected<void, std::string> check_receiver_url(const std::string& url);
 
 // Builds one attempt of the call. Receivers reject old timestamps, so every retry needs a new request. There
-// must be at least one secret. While a secret is being replaced, pass both, and the request has a signature
-// for each.
+// must be at least one secret. While a secret is being replaced, pass the old and the new secret. The request
+// then has a signature for each.
 [[nodiscard]] outbound::Request make_request(const Call& call, std::span<const SigningSecret> secrets,
                                              std::int64_t now_unix_s);
 

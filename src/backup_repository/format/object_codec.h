@@ -37,8 +37,9 @@ class ObjectCodec {
  public:
   // Creates the codec for a new repository. An empty `secret` means no encryption.
   [[nodiscard]] static Result<ObjectCodec> create(std::string_view secret);
-  // Creates the codec for an existing repository, or fails with ErrorKind::wrong_key if `secret` is not its
-  // key. The caller adds advice to that error, because the remedy differs for reading and writing backups.
+  // Creates the codec for an existing repository. Fails with ErrorKind::wrong_key unless `secret` is the
+  // repository's secret, which is empty if the repository is not encrypted. The caller adds advice to that
+  // error, because the remedy differs for reading and writing backups.
   [[nodiscard]] static Result<ObjectCodec> unlock(const Descriptor& descriptor, std::string_view secret);
 
   [[nodiscard]] const Descriptor& descriptor() const { return descriptor_; }

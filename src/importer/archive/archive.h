@@ -29,7 +29,7 @@ using ByteReader = std::move_only_function<Result<std::size_t>(std::span<char> b
 // path is absolute or has a ".." component.
 [[nodiscard]] Result<std::string> normalize_path(std::string_view path);
 
-// These split a normalized path. The folder ends with "/", unless it is empty.
+// These functions split a normalized path. The folder ends with "/", unless it is empty.
 [[nodiscard]] std::string_view folder_of(std::string_view path);
 [[nodiscard]] std::string_view file_name_of(std::string_view path);
 

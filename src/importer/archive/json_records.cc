@@ -185,7 +185,7 @@ class RecordReader {
     for (std::size_t index = 0; done && index < paths.size(); ++index) {
       done = read_file(std::string(paths[index]), empty_file);
     }
-    // The remaining records come before any error in `done`, so an error in them takes precedence.
+    // The unvisited records precede the place of any error in `done`, so an error in them is reported first.
     const Status visited = visit_all(unvisited_);
     return visited ? done : visited;
   }
@@ -258,8 +258,8 @@ class RecordReader {
   }
 
   [[nodiscard]] Status error_at(const std::string& path, std::int64_t line, const std::string& cause) const {
-    // Damage in a zip file shows as malformed JSON before the checksum at the file's end is reached. Report
-    // the damage in that case, if the file is small enough to check quickly.
+    // Damage in a zip file can show as malformed JSON before the checksum is compared at the file's end. So
+    // if the file is small enough to read quickly, verify it, and report any damage instead of `cause`.
     const Status intact =
         archive_.entries().at(path).size_bytes <= kMaxRecordBytes ? archive_.verify(path) : Status();
     return std::unexpected(intact ? fmt::format("{}, line {}: {}", path, line, cause) : intact.error());

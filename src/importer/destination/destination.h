@@ -45,7 +45,7 @@ class Destination {
   [[nodiscard]] virtual Status write_chunk(chat::FileId file, std::uint64_t offset_bytes,
                                            std::string_view bytes) = 0;
 
-  // Proposes one command. A refusal becomes an error, unless its verdict is `tolerated`.
+  // Proposes one command. A refusal becomes an error, unless its verdict equals the argument `tolerated`.
   [[nodiscard]] Result<chat::CommandResult> run(const chat::Command& command,
                                                 chat::Verdict tolerated = chat::Verdict::done);
   [[nodiscard]] Result<chat::ImportedItem> look_up_one(const chat::ImportScope& scope,

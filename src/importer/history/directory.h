@@ -35,8 +35,8 @@ class Directory {
   // If a person or a room with the same key exists, add_person() and add_room() return its id instead of
   // adding another.
   PersonId add_person(Person person, Role role);
-  // The room must have no members yet. If its name is taken and `team` is not empty, the room is named "NAME
-  // (TEAM)".
+  // `room.members` must be empty; add the members with add_member(). If the room's name is taken and `team`
+  // is not empty, the room is named "NAME (TEAM)".
   ConversationId add_room(Conversation room, std::string_view team = {});
 
   // Returns the person with this key. If the export does not list that person, adds a disabled account.

@@ -12,7 +12,8 @@
 
 namespace parley::importer {
 
-// A chat or a room that keeps its messages forever has no entry here.
+// If the chat keeps its messages forever, `chat` is empty. A room that does so has no entry in
+// `by_room_name`.
 struct RetentionPeriods {
   std::optional<std::chrono::days> chat;
   std::map<std::string, std::chrono::days> by_room_name;

@@ -54,8 +54,8 @@ Result<bool> History::store_unless_copy(Message& message) {
     return std::unexpected(earlier.error());
   }
   const auto content_of = [this](const Message& each) {
-    // If the key names an author, use that one, even if the message was attributed to a bot instead. The
-    // checksum below then matches the one from an import by an earlier release.
+    // If the key names an author, use that author, even if the message is attributed to a bot. The checksum
+    // below becomes part of the key, so it must equal the checksum that earlier releases compute.
     const std::string author = directory_.message_keys_name_authors()
                                    ? each.key.substr(each.key.find(':') + 1)
                                    : directory_.at(each.author).key;

@@ -36,8 +36,9 @@ class History {
   // - If a different message has the same key, the new key gets a checksum of the content as a suffix.
   [[nodiscard]] Result<std::string> add(Message message);
 
-  // Reports each file below the folder `root` that is an attachment, but that no message has. `is_attachment`
-  // receives a path relative to `root`. Call this after all messages have been added.
+  // Reports each file below the folder `root` that `is_attachment` accepts, but that is attached to no
+  // message. `is_attachment` receives a path relative to `root`. Call this after all messages have been
+  // added.
   void report_unattached_files(const Archive& archive, std::string_view root,
                                const std::function<bool(const std::string& path)>& is_attachment);
 
@@ -54,7 +55,7 @@ class History {
   [[nodiscard]] Status take_messages(const MessageVisitor& visit);
 
  private:
-  // Returns false if the message is a copy. May change the message's key.
+  // Stores the message, or returns false if it is a copy of a stored one. May append a suffix to its key.
   [[nodiscard]] Result<bool> store_unless_copy(Message& message);
   [[nodiscard]] Status merge_into_original(const Message& copy);
   [[nodiscard]] Status detach_if_thread_is_missing(Message& reply);

@@ -13,8 +13,9 @@ namespace parley::importer {
 // keeps a message that consisted only of that file from disappearing.
 void note_skipped_file(Message& message, std::string_view file_name, Reason reason, Report& report);
 
-// Splits a message with too much text or too many files into several. Only the first keeps the key, the pin
-// and the reactions. The report lists the changes under the title `conversation`.
+// Drops oversized files and the reactions that Parley cannot store, corrects file names, and splits a message
+// with too much text or too many files into several. Only the first of these keeps the key, the pin and the
+// reactions. The report lists the changes under the title `conversation`.
 [[nodiscard]] std::vector<Message> fit_to_limits(Message message, std::string_view conversation,
                                                  Report& report);
 

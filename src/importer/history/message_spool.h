@@ -35,8 +35,8 @@ class MessageSpool {
   // Visits the messages by conversation, then by `sequence`, and then by time. Among messages with the same
   // time, replies come last. `visit` may call has_thread_start() and has_quoted_message().
   //
-  // The conversation with the newest message comes last. Parley sorts conversations by the id of their last
-  // message, so they then appear in the same order as in the source chat.
+  // The conversations are visited in the order of their newest messages' times. Parley sorts conversations by
+  // the id of their last message, so they then appear in the same order as in the source chat.
   [[nodiscard]] Status for_each(const MessageVisitor& visit);
 
  private:

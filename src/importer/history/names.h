@@ -37,7 +37,7 @@ class UniqueNames {
  private:
   std::size_t max_chars_;
   std::string fallback_;
-  // For the normalized form of each taken name, the last suffix that was tried for that name.
+  // For the normalized form of each taken name, the last number that take() appended to make it unique, or 1.
   std::map<std::string, std::size_t> last_suffixes_;
 };
 

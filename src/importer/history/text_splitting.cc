@@ -9,7 +9,8 @@
 namespace parley::importer {
 namespace {
 
-// A longer line is not treated as the start of a code block. Each part reserves space for two such lines.
+// The longest line that counts as the start of a code block. Each part reserves space for two lines of this
+// length, to reopen one block and to close another.
 constexpr std::size_t kMaxFenceLineBytes = 64;
 constexpr std::size_t kMaxPieceBytes = base::kMaxBodyBytes - 2 * (kMaxFenceLineBytes + 1);
 

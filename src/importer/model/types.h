@@ -43,7 +43,8 @@ struct Person {
   bool is_bot = false;
   bool is_disabled = false;
   std::optional<File> picture;
-  // If not empty, this text identifies the person across exports, because `key` is a name that can change.
+  // If not empty, this text identifies the person across exports in place of `key`. A reader sets it if its
+  // keys are user names, which can change.
   std::string identity;
   std::uint32_t fingerprint = 0;  // A checksum of the profile as the export has it, which the Directory sets.
 };

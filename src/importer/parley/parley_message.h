@@ -16,8 +16,9 @@ struct ParleyMessageContext {
   std::map<std::string, ConversationId> conversations;  // By their id in the export.
 };
 
-// Finds the file that a record refers to, and fails if it is missing or has the wrong size. If the record
-// gives no path, the export does not contain the file, and the result has no `archive_path`.
+// Finds the file at the path that `file_object` names, and fails if it is missing or has the wrong size. An
+// object without a path is not an error. It stands for a file that could not be exported, and the result has
+// no `archive_path`.
 [[nodiscard]] Result<File> find_parley_file(const Json& file_object, const ParleyMessageContext& context);
 
 [[nodiscard]] Status add_parley_message(const Json& record, const ParleyMessageContext& context,

@@ -156,7 +156,8 @@ class SlackExportReader {
         return std::unexpected(folder.error());
       }
       has_folder = has_folder || archive_.find_starting_with(root_ + *folder + "/");
-      // Guessing the owner of a shared folder could put private messages into a public room.
+      // Fail if two conversations map to the same folder. A guess could put private messages into a public
+      // room.
       if (channels_by_folder_.try_emplace(root_ + *folder + "/", added).first->second.id != added.id) {
         return std::unexpected("two conversations are named " + name +
                                ", so their messages cannot be told apart");

@@ -13,7 +13,7 @@
 namespace parley::importer {
 namespace {
 
-// An export must not make the importer contact any other host.
+// Files are downloaded only from this host, so that an export cannot make the importer contact any other.
 constexpr std::string_view kSlackFileHost = "https://files.slack.com/";
 
 std::optional<std::string> find_packed_file(const std::string& id, const SlackFolders& folders) {

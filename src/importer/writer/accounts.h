@@ -24,7 +24,8 @@ class Accounts {
   // `source` names the source chat. The names in `links` must be in lower case.
   Accounts(Destination& destination, std::string source, AccountLinks links);
 
-  // Makes `directory` consult this object about each person. Call this before the export is read.
+  // Makes `directory` avoid the names of existing accounts, and ask this object whether a person already has
+  // an account. Call this before the export is read.
   [[nodiscard]] Status attach_to(Directory& directory);
   // Call the next three functions after the export has been read.
   //

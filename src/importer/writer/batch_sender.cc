@@ -66,8 +66,8 @@ Status BatchSender::await_first_attempt(Batch& batch) {
 }
 
 // Proposes the batch's remaining commands until all are stored. Call this only once all earlier batches are
-// stored. A refusal of the first command then cannot be due to a missing earlier message, so proposing that
-// command again unchanged would not help.
+// stored. A refusal of the first command then cannot be due to a missing earlier message, so it is an error.
+// A message that is refused for exceeding the limit on pins is proposed again without its pin.
 Status BatchSender::retry_until_stored(Batch& batch) {
   while (!batch.commands.empty()) {
     const auto results = context_.destination.propose(batch.commands);

@@ -30,7 +30,7 @@ class FileCopier {
  public:
   FileCopier(const Archive& archive, outbound::Sender& sender, Destination& destination, FileOptions options);
 
-  // Returns the id of the new file, or no id if its download was skipped.
+  // Returns the id of the new file, or no id if its download was skipped or Slack no longer has the file.
   [[nodiscard]] Result<chat::FileId> copy(const File& file, chat::AccountId owner, Counts& counts);
 
  private:

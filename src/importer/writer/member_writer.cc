@@ -90,16 +90,18 @@ Result<std::vector<PersonId>> MemberWriter::not_yet_added(const std::vector<Pers
       people.push_back(candidates[index]);
     }
   }
-  // If the first batch had no owner, the state machine would appoint one.
+  // Put the owners first. If the first ImportMembers command had no owner, the state machine would appoint
+  // one.
   std::ranges::sort(people, {}, [this](PersonId person) {
     return std::pair(!conversation_.owners.contains(person), person);
   });
   return people;
 }
 
-// Both sides of the boundary count. The room can hold hidden messages that the source chat has erased since
-// an earlier import, so everything before the first visible message is hidden. And if an older export is
-// imported after a newer one, its hidden messages get higher ids than the visible ones.
+// Hides everything before the first visible message, and also everything up to the last hidden message. The
+// first bound is needed because the room can hold hidden messages from an earlier import that the source chat
+// has erased since. The second is needed because, if an older export is imported after a newer one, its
+// hidden messages get higher ids than the visible ones.
 Result<chat::MessageId> MemberWriter::hidden_up_to(PersonId person) {
   const auto bound = conversation_.visible_after.find(person);
   if (bound == conversation_.visible_after.end()) {

@@ -23,8 +23,8 @@ class MemberWriter {
   [[nodiscard]] Status write(const Placement::Part& part);
 
  private:
-  // The keys of the export's messages on both sides of a boundary. Both are empty until a visible message has
-  // been observed.
+  // The place in the export's messages at which a member's hidden past ends. Both keys are empty until a
+  // visible message has been observed.
   struct Boundary {
     std::string last_hidden_key;
     std::string first_visible_key;

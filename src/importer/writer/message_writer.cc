@@ -35,8 +35,8 @@ std::size_t weight_of(const Message& message) {
 }
 
 // Returns a checksum of what can change after a message was sent. The text is left out, because its
-// conversion depends on names that can change too. The result is 0 for an unchanged message, which SQLite
-// stores without using space.
+// conversion depends on names that can change too. The result is 0 for a message without edits, pin,
+// retraction or reactions, because SQLite stores a 0 without using space.
 std::uint32_t fingerprint_of(const Message& message) {
   std::string changes = message.edited_at_unix_us == 0 ? "" : std::to_string(message.edited_at_unix_us);
   changes += message.is_pinned ? " pinned" : "";

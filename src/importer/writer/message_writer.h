@@ -29,8 +29,9 @@ class MessageWriter {
   [[nodiscard]] Result<KnownMessages> look_up_pending();
   // Returns true, after counting or reporting the message, if the message must not be sent.
   [[nodiscard]] bool skip(const Message& message, const KnownMessages& known);
-  // Puts a reply back into its thread if an earlier import added the thread's first message. Then removes
-  // and reports what the message cannot keep in the part of the history that it goes to.
+  // Puts a reply back into its thread if an earlier import added the thread's first message. Then removes and
+  // reports what the message cannot keep in its Placement::Part: a thread or a quote in another part, and, in
+  // an archive, `hidden_from`.
   void fit_to_part(Message& message, const KnownMessages& known);
   [[nodiscard]] Result<std::vector<chat::FileId>> copy_files(Message& message);
   [[nodiscard]] Result<chat::ImportMessage> to_command(Message message, const KnownMessages& known);

@@ -10,8 +10,9 @@
 namespace parley::importer {
 namespace {
 
-// Sets the picture of `room`, or the profile picture of `owner` if `room` is none. Does nothing if an earlier
-// import has set that picture.
+// Sets the picture of `room`, or the profile picture of `owner` if `room` is none. `owner` owns the new file
+// in both cases. Skips a picture that an earlier import has set, and the profile picture of a deleted
+// account.
 Status write_picture(const WriterContext& context, const File& picture, chat::AccountId owner,
                      chat::RoomId room) {
   const auto known = context.destination.look_up_one(

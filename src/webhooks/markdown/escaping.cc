@@ -96,8 +96,8 @@ class LiteralEscaper {
       case '~':
         return next == '~';
       case '*':
-        // Escape the last asterisk of a run if it could open emphasis. Within emphasized text, always escape
-        // it, because it could close that emphasis too early.
+        // Only the last asterisk of a run is escaped. It needs that if it could open emphasis, or if it is
+        // within emphasized text, where it could close the emphasis too early.
         return next != '*' && (line_.marks[at].style != Style{} || could_open_with_asterisks(at));
       case '_':
         return at < last_underscore_ && previous != '_' && next != '_' && !is_space(next) &&

@@ -2,8 +2,8 @@
 //
 // Parley's Markdown has no general escape character: a backslash is usually ordinary text (docs/markdown.md).
 // Markup is therefore broken up with an invisible word joiner. That does not work for backticks, which are
-// replaced by a character that looks the same. Both would get in the way of someone who copies the text, so
-// they are used only where the web app or the node might otherwise find markup.
+// replaced by a character that looks the same. Both changes would get in the way of someone who copies the
+// text, so they are used only where the web app or the node might otherwise find markup.
 #pragma once
 
 #include <string>
@@ -13,8 +13,7 @@
 
 namespace parley::webhooks {
 
-// Replaces a literal backtick, which it resembles. It is the Unicode character "modifier letter grave
-// accent".
+// The character that replaces a literal backtick: "modifier letter grave accent", which looks the same.
 inline constexpr std::string_view kBacktickSubstitute = "\u02cb";
 
 // A quick check of a line that consists only of literal text. If the result is false, escape_literals() would

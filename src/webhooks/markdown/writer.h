@@ -22,7 +22,8 @@ struct Markdown {
   bool is_cut = false;  // If true, `text` ends with kCutNotice.
 };
 
-// The markup that makes lines into a quote, a heading or a list item.
+// The markup that makes lines into a quote, a heading or a list item. `first` is written before the first
+// line, and `others` before each later line.
 struct LinePrefix {
   std::string first;
   std::string others;

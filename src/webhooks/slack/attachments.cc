@@ -60,7 +60,8 @@ std::string_view color_marker(std::string_view color) {
   return rgb ? nearest_circle(*rgb) : "";
 }
 
-// If the attachment has `mrkdwn_in`, only the parts that it lists are formatted.
+// Whether the attachment's field `part` may contain formatting. If the attachment has the list `mrkdwn_in`,
+// only the fields in that list may.
 bool is_formatted(const Json& attachment, std::string_view part) {
   const auto listed = list_member(attachment, "mrkdwn_in");
   return !member(attachment, "mrkdwn_in").is_array() || std::ranges::any_of(listed, [part](const Json& name) {

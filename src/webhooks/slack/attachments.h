@@ -7,7 +7,7 @@
 namespace parley::webhooks {
 
 // Writes the attachment, and ends the paragraph. A colored circle stands in for the bar that Slack draws
-// beside the attachment. Returns false if the attachment has blocks that could not be converted.
+// beside the attachment. Returns false if the attachment has a block of an unknown type.
 bool write_attachment(const Conversion& conversion, const Json& attachment);
 
 }  // namespace parley::webhooks

@@ -135,7 +135,9 @@ class LineScanner {
     return run;
   }
 
-  // `opener` is the index of the last marker of the same kind that has no partner yet, or kAbsent.
+  // Pairs the marker at `at` with `opener`, or makes it the new `opener`, if its neighbors allow either.
+  // `opener` is the index of the last opening marker of the same kind that has not been closed yet, or
+  // kAbsent.
   void scan_marker(std::size_t at, std::size_t length, Syntax syntax, std::size_t& opener) {
     const std::size_t end = at + length;
     if (opener != kAbsent && !is_space(line_[at - 1]) && is_word_boundary(line_, end)) {
@@ -160,8 +162,8 @@ class LineScanner {
   bool is_in_url_ = false;
 };
 
-// Removes `count` quote markers from the start of `line`, if it has that many. A marker is "&gt;", as Slack's
-// format specifies, or a plain ">", because not all senders escape it.
+// Removes `count` quote markers from the start of `line` and returns true, if the line has that many. A
+// marker is "&gt;", as Slack's format specifies, or a plain ">", because not all senders escape it.
 bool take_quote_markers(std::string_view& line, int count) {
   std::string_view rest = line;
   for (; count > 0; --count) {
