@@ -52,7 +52,8 @@ struct Error {
   std::vector<std::uint64_t> message_ids;
   std::uint32_t retry_after_ms = 0;
   std::int64_t server_time_unix_ms = 0;  // Zero if not set.
-  Position position;  // If set, the log entry that decided the error, which is final for this request id.
+  // If set, the log entry at this position decided the error, and the error is final for this request id.
+  Position position;
   NodeProblem node_problem = NodeProblem::none;
 
   [[nodiscard]] bool is_final() const { return !position.is_none(); }

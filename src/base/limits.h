@@ -27,12 +27,12 @@ inline constexpr std::uint32_t kMaxLinkDays = 30;
 // Messages
 inline constexpr std::size_t kMaxBodyBytes = 16'384;
 inline constexpr std::size_t kMaxIdsPerRequest = 1'000;
-// The approximate number of rows that one command may change (rule 9). A command with a set of message ids
-// may instead change up to kMaxIdsPerRequest rows. A command that creates activity items is limited by their
-// number instead.
+// The approximate number of rows that one command may change (rule 9). Two kinds of command have other
+// limits. A command that lists message ids may change up to kMaxIdsPerRequest messages, and a command that
+// creates activity items is limited by the number of accounts that it reaches.
 inline constexpr std::size_t kMaxRowsPerCommand = 500;
 
-// How long its author can edit or retract a message, counted from its sent_at.
+// For how long the author of a message can edit or retract it, counted from the message's sent_at.
 inline constexpr std::int64_t kEditTime_ms = 24LL * 3600 * 1000;
 inline constexpr std::size_t kMaxEdits = 20;
 inline constexpr std::size_t kMaxReactions = 400;  // Per message.

@@ -150,8 +150,9 @@ void BlobService::on_message(base::NodeId from, const Message& message) {
     fetcher_.on_fetch_response(from, correlation_id, *fetch_response);
     replicator_.on_receipt(from, correlation_id);
   } else if (const auto* const request = std::get_if<ScrubRequest>(&message.body)) {
-    // A peer also sends a ScrubRequest as a probe, with the id of an unanswered PutRequest. A response to the
-    // probe before that answer means that the blob was lost, so do not respond while it is being written.
+    // A peer also sends a ScrubRequest as a probe, with the id of an unanswered PutRequest. If the probe is
+    // answered before the PutRequest, the peer concludes that the blob was lost. So do not answer the probe
+    // while the blob is being written.
     if (!unanswered_puts_.contains({from, correlation_id})) {
       env_.send(from, {correlation_id, handle_scrub_request(from, correlation_id, *request)});
     }

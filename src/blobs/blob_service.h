@@ -49,8 +49,9 @@ class BlobService {
   // CatchUp).
   void begin_catch_up();
   [[nodiscard]] bool is_behind() const { return catch_up_.is_behind(); }
-  // Checks whether the blob folder has been emptied from outside, for example by the operator. Nothing else
-  // would notify the node of that. Returns whether the disk has space for more blobs.
+  // Checks whether the blob folder has been emptied from outside, for example by the operator. Without this
+  // check, the node would not notice that before its next scrubber round. Returns whether the disk has space
+  // for more blobs.
   [[nodiscard]] bool inspect_disk();
 
   void on_message(base::NodeId from, const Message& message);

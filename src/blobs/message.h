@@ -38,9 +38,9 @@ struct FetchResponse {
 };
 
 // Asks a node to run a scrubber round and to send a ScrubReport. `position` is a log position that identifies
-// the check, so that the request can be repeated: unless `is_fresh` is set, the node starts no new round if
-// it has already started one for a request with the same `verifies_contents` and this position or a later
-// one.
+// the check, so that the request can be repeated. The node starts no new round if it has started a round for
+// the same or a higher position, with the same `verifies_contents`. If `is_fresh` is set, the node ignores
+// the other two fields.
 struct ScrubRequest {
   base::Position position;
   bool verifies_contents = false;  // Read and verify every blob, instead of only checking that it exists.
@@ -55,9 +55,9 @@ struct ScrubReport {
   std::uint64_t repaired = 0;  // Missing or damaged blobs that were fetched and stored.
   std::uint64_t missing = 0;   // Missing or damaged blobs that were not repaired.
   // True if the sender of this report is catching up itself, and will not report ready until the requested
-  // round has finished. A requester that is catching up normally waits for the round, so that at least one
-  // node stays unready until the round ends. If this flag is set, the sender is such a node, so the requester
-  // need not wait. Set only in response to a request with `is_fresh`.
+  // round has finished. At least one node must stay unready until then. A requester that is catching up
+  // normally ensures that by waiting for the round, but need not wait if this flag is set. Set only in
+  // response to a request with `is_fresh`.
   bool is_catching_up = false;
   // The missing blobs that the sender asked the other nodes for, without success. Set only if is_finished.
   std::vector<base::BlobHash> not_found{};

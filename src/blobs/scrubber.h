@@ -27,12 +27,14 @@ class Scrubber {
   // Schedules a round, because the state and the store may differ. Before the first call, rounds run only on
   // explicit request.
   void schedule_round();
-  // Call this when a node connects or disconnects. A scheduled round then starts without the usual pause.
+  // Call this when a node connects or disconnects. A scheduled round then starts without the pause that
+  // normally separates two rounds.
   void on_links_changed() { have_links_changed_ = true; }
   // Suspends or resumes the deletion of unreferenced blobs, for example during a backup.
   void suspend_deletion(bool is_suspended);
   // Returns the report of a finished round that satisfies `request`. If there is none, schedules such a round
-  // and returns the progress of the running round.
+  // and returns the progress of the running round, if any. Ignores request.is_fresh; for such a request, use
+  // request_round().
   [[nodiscard]] ScrubReport handle_request(const ScrubRequest& request);
   // The number of blobs that the last round could not repair. During a round, it is an estimate of how many
   // blobs remain to be fetched.

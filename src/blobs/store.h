@@ -14,8 +14,8 @@
 
 namespace parley::blobs {
 
-// Whether `name`, an entry of the blobs folder, belongs to the store: a bucket, a journal file or a cluster
-// marker file.
+// Whether `name`, an entry of the blobs folder, belongs to the store: a bucket, a journal file, or the marker
+// file of a cluster (see Store::claim()).
 [[nodiscard]] bool is_store_entry(const std::string& name);
 
 class Store {
@@ -58,11 +58,12 @@ class Store {
   void collect(const base::BlobHash& hash);
 
   // Creates a marker file that assigns the folder to this cluster. Returns whether unreferenced blobs may be
-  // deleted. They may not if the folder also has another cluster's marker, because this state does not
-  // reference that cluster's blobs.
+  // deleted. The result is false if the folder cannot be listed, if `cluster_id` is none, or if the folder
+  // has another cluster's marker file, because this node's state does not reference that cluster's blobs.
   [[nodiscard]] bool claim(const base::ClusterId& cluster_id);
-  // Returns true once when the marker file of claim() has disappeared. That means that the folder was
-  // emptied, or its disk was swapped, while this process ran.
+  // Returns true if the marker file of claim() can no longer be opened, which suggests that the folder was
+  // emptied, or its disk was swapped, while this process ran. Later calls return false until claim() has
+  // found or created the marker file again.
   [[nodiscard]] bool detect_emptied_folder();
   // Removes the cluster's marker file. Call it before the same data continues under a new cluster id (rule
   // 15).

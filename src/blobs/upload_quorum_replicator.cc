@@ -14,8 +14,9 @@ constexpr std::size_t kConnectionWindowBytes = 2 * base::kChunkBytes;
 // The limit for the blob data that a peer has not yet reported as stored, including the data on its way.
 constexpr std::size_t kDiskWindowBytes = 16 * base::kChunkBytes;
 constexpr std::chrono::seconds kProbeAfter{1};
-// For how long, and for how many blobs, sending continues after a quorum is reached. A node that is slower
-// than this fetches the blob in its next scrubber round.
+// After a blob has reached a quorum, it is still sent to the other nodes for kSendAfterQuorumTime. At most
+// kMaxSendsAfterQuorum such blobs are kept for sending. A node that misses a blob fetches it in its next
+// scrubber round.
 constexpr std::chrono::seconds kSendAfterQuorumTime{2};
 constexpr std::size_t kMaxSendsAfterQuorum = 64;
 

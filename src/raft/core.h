@@ -13,7 +13,8 @@
 //      (docs/protocol.md, rule 3). Apply them in order.
 //
 // The "lease" that some comments mention protects a working leader from disruptive elections: a node that has
-// heard from the leader within the election timeout ignores requests for votes. Reads never rely on it.
+// heard from the leader within the election timeout ignores requests for votes, except those of a leadership
+// transfer. Reads never rely on the lease.
 #pragma once
 
 #include <cstddef>
@@ -106,7 +107,7 @@ struct PeerStatus {
   Member member;
   Index match;                   // The peer has stored the leader's log up to this index.
   bool recently_active = false;  // Within the election timeout, the peer responded or was new to the leader.
-  bool is_caught_up = false;     // One append could bring the peer up to the commit index.
+  bool is_caught_up = false;     // The peer needs no snapshot, and lacks few committed entries or none.
   bool operator==(const PeerStatus&) const = default;
 };
 
@@ -178,8 +179,9 @@ class Core {
   [[nodiscard]] std::expected<Index, ChangeRefusal> propose_configuration(const Configuration& next);
 
   // Requests a read barrier (Raft's ReadIndex) on the leader or on a follower. The result appears in
-  // Output::reads under the same id. The barrier fails at once if no leader is known, and fails later if
-  // leadership changes before it is confirmed.
+  // Output::reads under the same id. The barrier fails at once if no leader is known or
+  // FlowConfig::max_pending_reads is reached. It fails later if leadership changes before it is confirmed, or
+  // if a follower gets no response from the leader within an election timeout.
   void read(std::uint64_t read_id);
 
   // Reports that this batch and all earlier ones are stored.
@@ -202,9 +204,9 @@ class Core {
   [[nodiscard]] bool install(const CompactionPoint& point);
 
   // Discards the log up to `point`, which must already be applied. Call this before deleting the entries from
-  // disk: the core then ignores any fetch of them that is still in progress, complete or not. Peers that need
-  // the discarded entries get a snapshot. The caller must ensure that the state machine has synced `point`
-  // (docs/protocol.md, rule 7).
+  // disk, so that the core ignores the result of any fetch of those entries that is still in progress. Peers
+  // that need the discarded entries get a snapshot. The caller must ensure that the state machine has synced
+  // `point` (docs/protocol.md, rule 7).
   void compacted(const CompactionPoint& point);
   // On a leader that is offering snapshots to active peers, returns the oldest offered index. Those peers
   // will need the entries after that index, so compacting further would force them to fetch one snapshot
@@ -222,12 +224,13 @@ class Core {
   // Enables or disables campaigning. A node that may not campaign still votes.
   void may_campaign(bool allowed);
 
-  // If `allowed` is true, the leader sends no separate message for a new commit index. Followers learn the
-  // index from the next append or heartbeat instead. Use this when more proposals are about to follow.
+  // If `allowed` is true, followers learn a new commit index from the next append or heartbeat, and not from
+  // a separate message. Use this when more proposals are about to follow. A commit that removes a member, or
+  // that ends this leader's role as a voter, is always sent at once.
   void commit_news_may_wait(bool allowed);
 
   // Starts a pre-vote without waiting for the election timeout. Does nothing if this node is the leader or
-  // may not lead.
+  // may not lead. While is_disk_behind() is true, the pre-vote is postponed.
   void campaign();
   // Call this when the connection to the leader is known to be dead (docs/protocol.md, rule 10). This
   // follower drops its lease, so it can grant pre-votes to other nodes until it hears from the leader again.
@@ -262,8 +265,8 @@ class Core {
   // Returns true if a committed entry removed `member`, and no later entry has added it again. This does not
   // find removals that have been compacted; Configuration::removed can list those.
   [[nodiscard]] bool log_has_removal_of(const Member& member) const;
-  // Returns the term of the entry at `index`, or nullopt if the entry is compacted or beyond the end of the
-  // log.
+  // Returns the term of the entry at `index`, or nullopt if `index` is before the compaction point or beyond
+  // the end of the log.
   [[nodiscard]] std::optional<Term> term_at(Index index) const;
 
   // Exposes the internal state, for diagnostics/invariants.h and diagnostics/describe.h.

@@ -42,8 +42,9 @@ class Durability {
   [[nodiscard]] std::optional<Index> finish_batch(std::uint64_t number);
 
   // Holds `message` until all changes made so far are stored. If `needs_batch` is true, some changes are not
-  // in a batch yet, and the message waits for the next batch. Otherwise it waits for the newest batch. The
-  // message replaces the previously held one if it makes that one redundant and both wait for the same batch.
+  // in a batch yet, and the message waits for the next batch. Otherwise it waits for the newest batch. If the
+  // most recently held message waits for the same batch, and `message` makes it redundant (see
+  // says_it_all()), `message` replaces it.
   void hold(Message message, bool needs_batch);
   // Removes and returns the held messages whose batch is stored, in order.
   [[nodiscard]] std::vector<Message> release();

@@ -58,8 +58,8 @@ class Log {
   // Records that the disk has stored the current content of this log up to `index`.
   void mark_stored(Index index);
 
-  // Evicts the oldest cached entries until the cache fits `max_cached_bytes`. Never evicts entries that are
-  // after `needed_after` or not yet stored.
+  // Evicts the oldest cached entries until the cache fits `max_cached_bytes`. Keeps the entries after the
+  // index `needed_after` and those that are not stored yet, even if the cache then stays too large.
   void trim_cache(Index needed_after, std::size_t max_cached_bytes);
   [[nodiscard]] std::size_t cached_bytes() const { return cached_bytes_; }
   [[nodiscard]] Index first_cached() const { return Index(last_.value() + 1 - cache_.size()); }

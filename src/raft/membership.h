@@ -42,8 +42,8 @@ inline constexpr std::size_t kMaxRemoved = 64;  // In Configuration::removed.
 [[nodiscard]] std::expected<Configuration, std::string> next_configuration(const Configuration& current,
                                                                            const Configuration& target);
 
-// Adds the members of `current` that are missing from `next` to next.removed, and takes members that `next`
-// readmits off that list. Keeps only the newest kMaxRemoved entries.
+// Updates next.removed: adds the members of `current` that are missing from `next`, and erases the members
+// that `next` admits again. Keeps only the newest kMaxRemoved elements.
 void remember_removed(const Configuration& current, Configuration& next);
 
 // Returns the configuration that follows `joint`. The outgoing voters in joint.next_learners become learners.

@@ -37,7 +37,7 @@ struct VoteResponse {
   bool operator==(const VoteResponse&) const = default;
 };
 // Raft's AppendEntries request. The receiver accepts it only if its log has an entry with `prev_index` and
-// `prev_term`.
+// `prev_term`, or if it knows that `prev_index` is committed.
 struct AppendRequest {
   Index prev_index;
   Term prev_term;

@@ -87,8 +87,9 @@ struct Progress {
   // Call this just before sending the periodic heartbeat with number `round`. It records whether an append or
   // snapshot offer is still unacknowledged, so that heartbeat_answered() can detect its loss.
   void heartbeat_leaves(std::uint64_t round);
-  // Handles a heartbeat response, which may arrive after later heartbeats were sent. An append or offer that
-  // was sent before that heartbeat and is still unacknowledged may be lost, so this schedules a retry.
+  // Handles the response to the heartbeat with number `round`, which need not be the newest heartbeat. If an
+  // append or offer that was sent before that heartbeat is still unacknowledged, it may be lost, so this
+  // schedules a retry.
   void heartbeat_answered(std::uint64_t round);
   void become_probe(Index from);
   void become_replicate();

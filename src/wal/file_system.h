@@ -41,8 +41,8 @@ class File {
   // Like fdatasync: on success, everything written is on stable storage. Do not simply retry a failed sync,
   // because the retry can succeed without writing the data.
   [[nodiscard]] virtual DiskResult<void> sync_data() = 0;
-  // Writes and syncs, in a single operation where the disk supports that. It may overwrite the bytes between
-  // the end of the write and the next 4 KiB boundary with zeros.
+  // Writes and syncs, in a single operation where the disk supports that. It may also write zeros from the
+  // end of `bytes` to the next 4 KiB boundary, which can overwrite data or extend the file.
   [[nodiscard]] virtual DiskResult<void> write_synced(std::uint64_t offset_bytes, std::string_view bytes) {
     auto written = write_at(offset_bytes, bytes);
     return written ? sync_data() : written;

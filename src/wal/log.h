@@ -1,6 +1,6 @@
 // Log is a node's write-ahead log on disk. It stores Raft's entries, the term and vote, the compaction point
-// and the members' durable positions in checksummed segment files (see docs/log-format.md). Each batch costs
-// one write and one sync.
+// and the members' durable positions in checksummed segment files (see docs/log-format.md). A batch normally
+// costs one write and one sync.
 //
 // read(), last_before_newest() and sync_count() are thread-safe, and see only batches that are already
 // synced. All other methods may only be called on the disk thread.
@@ -93,8 +93,8 @@ class Log {
   // Group commit: stores several batches that queued up while the disk was busy, with one write and one sync.
   //
   // A batch that installs a snapshot starts a new write (rule 8), so a call can fail after storing the
-  // batches before it. A caller that retries after errors must therefore pass such a batch only as the first
-  // one, or the earlier batches would be stored twice.
+  // batches before it. A caller that retries after errors may therefore pass such a batch only at the front
+  // of `batches`. Otherwise a retry would store the earlier batches twice.
   [[nodiscard]] DiskResult<void> append_all(std::span<const raft::StorageBatch> batches);
   // Writes a seal, which is a batch without entries. Recovery never discards a batch that has a successor, so
   // after a seal, damage to the previous batch cannot be mistaken for a torn tail. Does nothing if the last
@@ -105,8 +105,8 @@ class Log {
   // remain. Otherwise all entries are dropped and the log ends at the point. Call delete_compacted_segment()
   // afterwards to free the space.
   [[nodiscard]] DiskResult<void> compact(const raft::CompactionPoint& point);
-  // Continues the log in the next segment although the current one is not full, so that a later compaction
-  // can delete the current one. Call delete_compacted_segment() afterwards.
+  // Continues the log in the next segment although the current segment is not full, so that the current
+  // segment can be deleted once its entries are compacted. Call delete_compacted_segment() afterwards.
   [[nodiscard]] DiskResult<void> start_new_segment();
   // Deletes the oldest segment if compaction has made all of it obsolete. It deletes only one segment per
   // call, because each deletion needs a sync of the folder, during which batches must wait. Returns false if

@@ -59,15 +59,17 @@ class LogIndex {
   [[nodiscard]] std::optional<raft::Term> term_at(raft::Index index) const;
   [[nodiscard]] SegmentStart segment_start() const;
 
-  // If the entries that directly follow the compaction point are in no segment, returns the first of them.
+  // Detects a gap at the start of the log. Returns the index after the compaction point if the log should
+  // have that entry but no segment holds it, and nullopt otherwise.
   [[nodiscard]] std::optional<raft::Index> first_missing_entry() const;
   // Returns the number of the oldest segment that holds an uncompacted entry, or nullopt if there is none.
   [[nodiscard]] std::optional<std::uint64_t> oldest_segment() const;
-  // Returns the last uncompacted entry that is stored before the given segment, or none if there is no such
-  // entry.
+  // Returns the last uncompacted entry that is in a segment with a number below `segment`, or none if there
+  // is no such entry.
   [[nodiscard]] raft::Index last_before(std::uint64_t segment) const;
-  // Returns consecutive extents, starting with the one that contains `first`, until the total size of those
-  // after that one reaches `max_size_bytes`.
+  // Returns the extent that contains the entry `first`, followed by further extents until these further
+  // extents reach `max_size_bytes` in total. Returns nothing if `first` is compacted or beyond the end of the
+  // log.
   [[nodiscard]] std::vector<Extent> locate(raft::Index first, std::size_t max_size_bytes) const;
 
  private:

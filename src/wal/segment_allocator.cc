@@ -120,7 +120,7 @@ DiskResult<Segment> SegmentAllocator::take(std::uint64_t number, std::uint64_t s
     return larger;
   }
   // The rename replaces the smaller segment. After an error it is unknown which of the two files is on the
-  // disk, so the smaller one is not put back into unused_, and the next call creates a new one.
+  // disk, so the smaller segment is not put back into unused_, and the next call creates the segment again.
   return rename_into_place(std::move(*larger));
 }
 
@@ -218,8 +218,8 @@ DiskResult<void> SegmentAllocator::check_free_space(std::uint64_t size_bytes) co
   return {};
 }
 
-// Writes the header and the zeros. Each part is synced separately, because one large sync would delay the
-// batches that the log writes in the meantime.
+// Writes the header and the zeros. The file is synced after every kFillBytes, because one large sync would
+// delay the batches that the log writes in the meantime.
 DiskResult<void> SegmentAllocator::fill(File& file, const SegmentHeader& header) const {
   std::string part = encode(header);
   for (std::uint64_t at = 0; at < header.size_bytes && !is_stopping();) {

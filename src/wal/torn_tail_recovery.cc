@@ -224,8 +224,9 @@ RecoveryStatus LogRecovery::read_segment(ScannedSegment& scanned) {
   return check_trailing_bytes(scanned, *bytes);
 }
 
-// Called for a segment that has data after its header. Reports damage if an earlier segment has garbage: a
-// torn write can only be the last write, so all segments after it would still be empty.
+// Called for a segment that has data after its header. Reports damage if an earlier segment has non-zero
+// bytes after its intact batches. Those bytes cannot be a torn tail, because only the last write can be torn,
+// and all later segments would then be empty.
 RecoveryStatus LogRecovery::check_no_earlier_garbage(const ScannedSegment& scanned) const {
   for (const ScannedSegment& earlier : segments_) {
     if (&earlier == &scanned) break;
@@ -272,8 +273,8 @@ RecoveryStatus LogRecovery::check_end() {
     return {};
   }
   if (newest == segments_[last_used_].segment.header.number) {
-    // The log creates the next segment before it writes to the current one. So the last used segment cannot
-    // be the newest, unless a segment has been lost.
+    // The log writes to a segment only after it has created the following segment. So if the last used
+    // segment has no successor, a segment has been lost.
     return damaged(segment_file_name(newest + 1), 0, "the segment is missing");
   }
   for (std::size_t i = last_used_ + 2; i < segments_.size(); ++i) {
@@ -420,8 +421,8 @@ RecoveryStatus LogRecovery::rewrite_last_batch() {
 // of the zeros fails, they exist only in the page cache, and the next recovery would see nothing to repair.
 // So the segment is named NUMBER.tail until the sync has succeeded.
 //
-// The renames need no sync. If a power failure undoes the first one, recovery finds any remaining garbage
-// again. If it undoes the second one, recovery just writes the zeros again.
+// The renames need no sync. If a power failure undoes the rename to NUMBER.tail, recovery finds what is left
+// of the torn tail again. If it undoes the rename back to NUMBER.log, recovery just writes the zeros again.
 RecoveryStatus LogRecovery::drop_torn_tail(ScannedSegment& scanned) {
   const std::uint64_t number = scanned.segment.header.number;
   const std::string complete_path = path(segment_file_name(number));

@@ -37,7 +37,8 @@ class AtomicFileWriter {
   [[nodiscard]] std::expected<void, std::string> write(std::string_view bytes);
   // Publishes the file, and replaces any existing file at the path. A writer can commit only once.
   [[nodiscard]] std::expected<void, std::string> commit() { return publish(IfExists::replace); }
-  // Like commit(), but fails if the path exists.
+  // Like commit(), but fails if the path exists. On a file system that has neither RENAME_NOREPLACE nor hard
+  // links, an empty file appears at the path for a moment.
   [[nodiscard]] std::expected<void, std::string> commit_if_absent() { return publish(IfExists::fail); }
 
  private:

@@ -13,13 +13,14 @@ namespace parley::base {
 // as \n, \x1b and \u{202e}. Bytes that are not valid UTF-8 become \xNN.
 [[nodiscard]] std::string escape_line(std::string_view text);
 
-// Like escape_line(), but for message bodies. Every kind of line break starts a new line with `indent`, so
-// that a message cannot imitate the program's own output. Tabs become spaces, and invisible characters that
-// are common in ordinary text are kept.
+// Like escape_line(), but for message bodies. Every kind of line break becomes a newline followed by
+// `indent`, so that a message cannot imitate the program's own output. Tabs become spaces, and invisible
+// characters that are common in ordinary text are kept.
 [[nodiscard]] std::string escape_multiline(std::string_view text, std::string_view indent);
 
-// Replaces the characters that escape_line() would escape with \uNNNN. The JSON keeps its meaning and becomes
-// safe to print. It must have no line breaks or tabs between its tokens, because those would be escaped too.
+// Like escape_line(), but writes each escape as \uNNNN, so that the JSON keeps its meaning and becomes safe
+// to print. Bytes that are not valid UTF-8 become \ufffd. `json` must have no line breaks or tabs between its
+// tokens, because those would be escaped too.
 [[nodiscard]] std::string escape_json(std::string_view json);
 
 [[nodiscard]] bool is_utf8(std::string_view text);

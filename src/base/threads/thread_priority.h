@@ -6,9 +6,10 @@
 
 namespace parley::base {
 
-// Adds `niceness` to the calling thread's nice value, which the threads that it starts later inherit. When it
-// competes with a normal thread, it gets a quarter of the core at nice 5, and a tenth at nice 10. The thread
-// must not hold locks that other threads wait for. An unprivileged process cannot undo this call.
+// Adds `niceness` to the calling thread's nice value. Threads that this thread starts later inherit the
+// value. In competition with a thread of normal priority, the thread gets a quarter of the core at nice 5,
+// and a tenth at nice 10. The thread must not hold locks that other threads wait for. An unprivileged process
+// cannot undo this call.
 inline void lower_thread_priority(int niceness) {
   const auto thread = static_cast<id_t>(::gettid());
   ::setpriority(PRIO_PROCESS, thread, ::getpriority(PRIO_PROCESS, thread) + niceness);

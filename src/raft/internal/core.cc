@@ -57,8 +57,8 @@ bool check_term(CoreState& state, const Message& message, const Body& body) {
     if constexpr (is_one_of<Body, PreVoteResponse>) return body.granted;
     // Inform a stale leader of the newer term, which makes it step down. Otherwise this node would ignore
     // that leader forever. The response is held back until the newer term is stored, so a node whose disk
-    // hangs never sends it. Such a node cannot campaign itself, and must not depose a leader that the cluster
-    // still needs.
+    // hangs never sends it. That is intended: a node with a hanging disk cannot campaign, so it must not
+    // depose a leader that the cluster still needs.
     if constexpr (is_from_leader<Body>) state.send_once_stored(message.from, HeartbeatResponse{.round = 0});
     return false;
   }

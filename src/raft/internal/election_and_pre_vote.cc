@@ -86,8 +86,8 @@ void become_follower(CoreState& state, Term term, std::optional<Member> leader) 
 }
 
 // A voter may still campaign while the configuration that removes it is uncommitted (Raft thesis 4.2.2). It
-// may be the only node that can win: if the remaining voters have shorter logs, they need its vote and cannot
-// get it. In such an election, the removed voter does not count its own vote.
+// may be the only node that can win: voters that lack that configuration may still need its vote, which it
+// refuses because their logs are shorter. In such an election, the removed voter does not count its own vote.
 bool may_lead(const CoreState& state) {
   return state.campaign_allowed && state.is_bootstrapped() &&
          state.membership.may_vote(state.self(), state.commit);

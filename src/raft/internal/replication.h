@@ -23,7 +23,8 @@ void become_leader(CoreState& state);
 
 // Returns true if the peer has responded within the election timeout. A new peer counts as just heard from.
 [[nodiscard]] bool is_recently_active(const CoreState& state, const Progress& peer);
-// Returns true if the peer is at most max_append_entries behind the commit index, and needs no snapshot.
+// Returns true if the peer has acknowledged an entry, is at most max_append_entries behind the commit index,
+// and needs no snapshot.
 [[nodiscard]] bool is_caught_up(const CoreState& state, const Progress& peer);
 [[nodiscard]] bool is_quorum_active(const CoreState& state, const Leader& leader);
 // Returns true if the newest configuration is joint or not yet committed.

@@ -16,7 +16,8 @@ struct Candidacy {
   // Whether the node's disk and state machine are healthy enough to lead (LeaderEligibility::is_fit()).
   bool is_fit = true;
   // True if the node has enough free disk space and an intact state. A leader that is not sound tries to hand
-  // over to a sound voter. Empty if the current leader has not received this value yet.
+  // over to a sound voter. Empty if the node has not reported this value, or if the caller has discarded the
+  // report as outdated, as Parley does on becoming the leader.
   std::optional<bool> is_sound{};
   bool operator==(const Candidacy&) const = default;
 };

@@ -44,10 +44,11 @@ struct MembershipPolicyLimits {
   // voter. Other learners, such as a demoted voter that returns, need only catch up.
   std::uint64_t settled_ticks = 100;
   // A voter that has been inactive for this long may be demoted. A node adds up the inactivity that it sees
-  // during its terms as the leader, as long as those terms are at most six times this long apart.
+  // in all its terms as the leader. It starts again from zero if it has not led for more than six times this
+  // long.
   std::uint64_t gone_ticks = 500;
   // A voter with a higher priority than the leader takes over after being healthy for this long. The wait
-  // doubles each time that the node loses leadership, up to six times.
+  // doubles each time that this voter loses leadership or a handover to it fails, up to 64 times this value.
   std::uint64_t patience_ticks = 1'500;
   // Once a node has led for this long, its earlier losses of leadership no longer lengthen the wait of
   // `patience_ticks`.
@@ -106,9 +107,8 @@ class MembershipPolicy {
 
   // Returns the decision that makes this ineligible leader hand over or step down, or nullopt while a
   // handover is pending. Call this method as soon as the node becomes ineligible, instead of waiting for
-  // tick() to make the same decision. The delay matters because a leader that cannot apply its entries
-  // retries their writes. For as long as it still accepts proposals, it would append those writes to its own
-  // log again.
+  // tick() to make the same decision. The delay matters if the caller retries the writes that it has failed
+  // to apply: while this node still accepts proposals, those retries would be appended to its own log again.
   [[nodiscard]] std::optional<Decision> abdicate(const Core& core, const Candidacies& candidacies);
 
   // Admits `applicant`, a running node with an empty log, as a learner. If a member with the same id has been
@@ -121,8 +121,8 @@ class MembershipPolicy {
   //
   // Like take_in(), but fails if any member already has this id.
   [[nodiscard]] PolicyResult add(const Core& core, const Member& added) const;
-  // Removes a member. Unless `force` is set, fails if the cluster would lose its ability to tolerate a
-  // failure.
+  // Removes a member. Fails if the cluster can tolerate a failure now but could not afterwards, unless
+  // `force` is set. `force` overrides no other check.
   [[nodiscard]] PolicyResult remove(const Core& core, NodeId id, bool force) const;
   // Declares that this member's log is permanently lost, and demotes the member to a learner. A node with the
   // same id and an empty log can then replace the member through take_in().

@@ -19,15 +19,15 @@ std::vector<PeerStatus> active_voters(const Status& status) {
 
 // Tries one handover per `timeout_ticks`, each to another active voter, because a target that has not taken
 // over by then may be unhealthy itself. When all active voters have been tried:
-//   - If any of them has advanced during this round (see has_advanced()), another round begins, because this
-//     node may be the only one that has the entries which that voter still lacks.
+//   - If any voter's log has grown meanwhile (see has_advanced()), all voters are tried again, because this
+//     node may be the only one with the entries that this voter still lacks.
 //   - Otherwise this node steps down and leaves the election to the others.
 std::optional<std::optional<Member>> StepDownProcedure::next(const Status& status, std::uint64_t now_ticks,
                                                              std::uint64_t timeout_ticks,
                                                              const IsBetter& is_better) {
   // Wait for exactly `timeout_ticks`, so that the next handover begins in the same tick in which the core
   // abandons the previous one. The core accepts no proposals during a handover. In a pause between two
-  // handovers it would accept the waiting ones, although this node is trying to stop leading.
+  // handovers it would accept the waiting proposals, although this node is trying to stop leading.
   if (!tried_.empty() && now_ticks - last_attempt_tick_ < timeout_ticks) return std::nullopt;
   last_attempt_tick_ = now_ticks;
   const std::vector<PeerStatus> voters = active_voters(status);

@@ -20,14 +20,14 @@ class FileChecker {
   explicit FileChecker(SimulatedCluster& cluster) : cluster_(cluster) {}
 
   // A client's upload of this chunk was acknowledged. `voters` are the voters that the node saw while it
-  // stored the chunk, and the log entry at `position` marks the chunk as stored. Checks that those voters
-  // were in effect at or after that position.
+  // stored the chunk, and the log entry at `position` marks the chunk as stored. Checks that `voters` belong
+  // to a configuration that was current at that position or came later.
   void on_acknowledged(const blobs::Blob& chunk, const Voters& voters, base::Position position);
   // A client is about to delete the only file with this chunk.
   void on_deleting(const blobs::Blob& chunk) { acknowledged_.erase(chunk.hash); }
-  // Called when `node` publishes its status. When the node reports ready after becoming a voter in contact
-  // with the leader, checks that it has the chunks that were acknowledged before then and that it could have
-  // copied.
+  // Called when `node` publishes its status. At the moment when the node becomes a voter in contact with the
+  // leader, this records which nodes hold each acknowledged chunk. When the node next reports ready, it must
+  // have each of those chunks that it could have copied (see could_copy()).
   void on_status(const SimulatedNode& node);
 
   // Returns true if all members report ready, report no missing blobs, and agree on the voters. Returns false

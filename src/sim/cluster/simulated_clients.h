@@ -52,7 +52,7 @@ class SimulatedClients {
     bool has_progressed = false;
     chat::Command command;
     std::size_t recipient = 0;
-    base::Position newest_sent;        // The position of its last acknowledged direct message.
+    base::Position newest_sent;        // The position of the client's last acknowledged direct message.
     std::string body;                  // The text of the direct message being sent. Otherwise empty.
     base::Position observed_at_start;  // HistoryChecker::highest_observed() when the operation began.
     bool is_extra_command = false;

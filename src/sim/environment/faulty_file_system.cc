@@ -453,9 +453,9 @@ std::optional<int> FaultyFileSystem::sync(InodeId id) {
   }
   Inode& inode = inodes_.at(id);
   if (error) {
-    // A failed sync writes a random part of the data to the disk, and no later sync writes the rest. That
-    // does not apply if the error is due to a simulated kill or power failure. The data then stays unsynced:
-    // after a kill the kernel still caches it, and after a power failure crash() decides what survives.
+    // A failed sync writes a random part of the data to the disk, and no later sync writes the rest. But if
+    // the sync fails because of a simulated kill or power failure, the data stays unsynced: after a kill the
+    // kernel still caches it, and after a power failure crash() decides what survives.
     if (!power_is_off_ && !process_is_gone_) lose_unsynced(inode);
     return error;
   }

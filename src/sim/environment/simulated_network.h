@@ -79,9 +79,8 @@ class SimulatedNetwork {
     std::uint64_t generation = 0;
     bool is_frozen = false;
     Time thawed_at{0};
-    // The nodes that this process dials. The value says whether the process itself knows which node id to
-    // expect. It is false if the process has only an address, which the simulator has mapped to the id in the
-    // key.
+    // The nodes that this process dials. The value is true if the process knows that node's id, and false if
+    // it knows only the address, from which the simulator has derived the id.
     std::map<base::NodeId, bool> peers{};
   };
   struct Link {

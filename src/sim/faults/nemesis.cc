@@ -188,8 +188,8 @@ bool Nemesis::fail_all_power() {
   return true;
 }
 
-// Cuts one node's power and makes some other nodes unreachable. Anything that the node promised before the
-// failure may then be known only to nodes that cannot be asked for a while.
+// Cuts one node's power and makes some other nodes unreachable. The votes and acknowledgements that the node
+// sent before the failure may then be known only to the unreachable nodes.
 bool Nemesis::fail_power_with_others_unreachable() {
   SimulatedNode* const victim = &leader_or_any();
   if (!crash_and_restart(victim, CrashKind::power_failed)) {

@@ -37,8 +37,8 @@ class Nemesis {
     has_stopped_ = true;
     restorer_.stop();
   }
-  // Heals just enough nodes to form a majority, and returns those. All other nodes are killed, frozen or
-  // partitioned, and stay so until heal_all().
+  // Heals just enough nodes to form a majority, and returns those nodes. Every other node is cut off in one
+  // or both directions until heal_all(), and may also be killed or frozen.
   [[nodiscard]] std::vector<SimulatedNode*> heal_only_majority();
   void heal_all();
   // Disarms all pending crashes. Call this after heal_all(), so that no node crashes any more.

@@ -62,10 +62,10 @@ void OldCopyRestorer::stall_followers(const std::shared_ptr<const Copy>& copy) {
         [this](const auto& same_copy) { restore_during_outage(same_copy); });
 }
 
-// Restores the old copy of a node's data folder at the worst moment. Some followers' disks have been stalled,
-// so they lack the newest entries too, and form a majority together with the restored node. All other nodes
-// lose power, so only rollback detection keeps that outdated majority from electing a leader. If the
-// preconditions no longer hold, tries a restore without the outage.
+// Restores the old copy of a node's data folder at the worst moment. The followers whose disks
+// stall_followers() has stalled lack the newest entries too, and form a majority together with the restored
+// node. All other nodes lose power, so only rollback detection keeps that outdated majority from electing a
+// leader. If the preconditions no longer hold, tries a restore without the outage.
 void OldCopyRestorer::restore_during_outage(const std::shared_ptr<const Copy>& copy) {
   SimulatedNode* const leader = cluster_.leader();
   const bool is_rollback_detectable =

@@ -46,9 +46,10 @@ class SimulatedNode {
   void crash_during_start(CrashKind kind);
   // Ends the process at once. Its pending requests never get a response.
   void crash(CrashKind kind);
-  // Arms a crash for the next time that the node does `work`. The node crashes at the disk operation with the
-  // zero-based number `operation`, or at a random one, and restarts shortly afterwards. Does nothing if a
-  // crash is already armed.
+  // Arms a crash for the next time that the node does `work`. The node crashes at disk operation number
+  // `operation`, counted from 0 at the start of that work, and restarts shortly afterwards. The default is a
+  // random number. If the work takes fewer operations, the crash hits later work. Does nothing if a crash is
+  // already armed.
   void crash_during(DiskWork work, CrashKind kind, std::optional<std::uint64_t> operation = std::nullopt);
   // Cancels the crash that crash_during() has armed. Such a crash first stops the simulated disk, and then
   // ends the process. If the disk has already stopped, it is too late to cancel, so this method ends the
@@ -108,7 +109,7 @@ class SimulatedNode {
   [[nodiscard]] const raft::Member& member() const;
   [[nodiscard]] raft::Index log_end() const;
   [[nodiscard]] raft::Index compacted_index() const;
-  // Returns how far this node knows `other` to have stored its log (docs/protocol.md, rule 14).
+  // Returns the index of the durable position that this node has recorded for `other` (rule 14).
   [[nodiscard]] raft::Index known_stored_index(const raft::Member& other) const;
   // Returns the options for opening the node's current state file, so that checkers can inspect it. Also
   // works while the node is down.

@@ -26,8 +26,8 @@ enum class LeaderFault : std::uint8_t {
 struct FailoverOptions {
   std::uint64_t seed = 1;
   std::uint32_t nodes = 3;
-  // The peers notice a closed connection at different times. Each is delayed by a random time of up to this
-  // long, in addition to the network's latency.
+  // The peers notice a closed connection at different times. Each peer notices it after a random delay of up
+  // to this long, in addition to the network's latency.
   Duration close_notice_spread{500};
   WriteLatency log_write{Duration(100), Duration(500)};
   TraceListener listener{};  // Receives the trace.

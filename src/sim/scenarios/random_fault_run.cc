@@ -159,7 +159,8 @@ bool RandomFaultRun::is_any_voter_known_to_lag() const {
 }
 
 // Returns true if all voters have committed identical states that include every position that a client has
-// seen. A node responds before it commits its state, so this can be false for a moment.
+// seen. A node responds to a write before it commits the SQLite transaction, so this can be false for a
+// moment.
 bool RandomFaultRun::are_states_equal() const {
   std::vector<SQLite::Database> states;
   std::set<std::int64_t> positions;

@@ -32,8 +32,8 @@ struct SeedFeatures {
   // SimulatedClients::enable_extra_commands). This tests raising the format under faults.
   bool sends_extra_commands = false;
 
-  // The run includes the ActivityClient. Its commands raise the state format at once, so half of the runs
-  // with extra commands leave it out in order to test the older formats.
+  // The run includes the ActivityClient. Its commands raise the state format at once, so only half of the
+  // runs with `sends_extra_commands` include this client. The other half can then test the older formats.
   bool checks_activity = false;
 
   // The run includes the IntegrationClient, which uses bots, hooks and push.
@@ -45,8 +45,8 @@ struct SeedFeatures {
 
 [[nodiscard]] constexpr SeedFeatures features_of(std::uint64_t seed) {
   const bool is_frozen = seed <= kLastFrozenSeed;
-  // A third of the seeds have five nodes. Among the frozen seeds, these are exactly the seeds that upload
-  // files. Among the later seeds, both sizes run with and without uploads.
+  // A third of the seeds have five nodes. Among the frozen seeds, the seeds with five nodes are exactly those
+  // that upload files. Among the later seeds, both sizes run with and without uploads.
   const bool has_five_nodes = (is_frozen ? seed : seed / 3) % 3 == 0;
   return {.default_node_count = has_five_nodes ? 5U : 3U,
           .changes_members = seed % 2 == 0,

@@ -18,7 +18,7 @@ struct SnapshotCrashOptions {
 };
 
 enum class SnapshotCrashOutcome : std::uint8_t {
-  did_not_crash,  // The node finished `work` in fewer disk operations than the crash was set for.
+  did_not_crash,  // The node caught up before it reached the chosen disk operation.
   recovered,      // The node crashed, restarted and caught up with the leader.
   is_stuck,
 };
