@@ -21,8 +21,8 @@ struct ClientOptions {
   std::string trusted_cas_pem;  // The CAs of the server's own certificate. If empty, the system's CAs.
 };
 
-// The data that a Client has received from the server and that the next Client can reuse, which saves two
-// requests. It is unrelated to a chat session.
+// The data that a Client has received from the server. The next Client can reuse it, and so skip the requests
+// for the directory and for a nonce. It is unrelated to a chat session.
 struct Session {
   std::optional<Directory> directory;
   std::string nonce;  // The single-use number that the next signed request must contain.

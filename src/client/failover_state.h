@@ -41,7 +41,8 @@ class FailoverState {
 
   // Records that the latest attempt failed, and returns the failure that the call should act on. That is
   // `failure` itself, unless all servers have now proved to be foreign (see client/foreign_servers.h). In
-  // that case it is ForeignServers::final_error(), which ends the call.
+  // that case it is ForeignServers::final_error(), which ends the call. `connection_refused` is true if
+  // connecting failed with ConnectResult::refused, as opposed to timing out.
   [[nodiscard]] AttemptError record_failure(AttemptError failure, bool connection_refused, Time now);
   // No further attempt starts unless more than `min_time` remains until the deadline.
   void set_min_attempt_time(std::chrono::milliseconds min_time) { min_attempt_time_ = min_time; }

@@ -34,7 +34,8 @@ class ChunkCalls {
     const auto blocked_since = std::chrono::steady_clock::now();
     Call& oldest = calls_.front();
     auto response = oldest.response.get();
-    const bool is_first_chunk = oldest.request.offset_bytes() == 0;  // The first chunk is always sent alone.
+    // The first chunk is always sent alone, so repeating it alone would not help.
+    const bool is_first_chunk = oldest.request.offset_bytes() == 0;
     if (!response && has_run_out_of_time(response.error()) && !is_first_chunk) {
       response = repeat_oldest_alone();
     }

@@ -26,6 +26,7 @@ using UploadSource =
 
 // Receives the chunks of a download, in order.
 using DownloadSink = std::function<base::Result<void>(const std::string& bytes)>;
+// Downloads the contents of `file`. If `stale` is true, the chunks are fetched with stale reads.
 [[nodiscard]] base::Result<void> download(Client& client, const v1::File& file, bool stale,
                                           const CallOptions& call, const DownloadSink& sink);
 

@@ -12,8 +12,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// The first probe is sent when the watched node's data would be this old if the node got no further update
-// (see on_heartbeat()). An election takes less time, and is no reason to leave a node.
+// The delay before the first probe is this time, minus the age that the watched node's data already has. An
+// election takes less time, and is no reason to leave a node.
 constexpr milliseconds kGracePeriod{3'000};
 // A writable node counts as far behind once its data is this old. For example, a node with a stalled disk
 // still forwards writes to the leader, but sends no events for them. The watch moves only to a node whose

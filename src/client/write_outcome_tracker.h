@@ -2,7 +2,7 @@
 // retry (rule 6). It keeps two invariants:
 //
 // 1. Once an attempt's outcome is unknown, a later refusal makes the write's outcome known only if the
-//    refusal has a log position, or if the request id belongs to another request.
+//    log decided that refusal (Error::is_final()), or if the request id belongs to another request.
 // 2. The request id is replaced only if it is certain that nothing was executed under the old id.
 //
 // Each call has its own instance. Passive and not thread-safe.
@@ -24,8 +24,8 @@ enum class RetryDecision : std::uint8_t {
 class WriteOutcomeTracker {
  public:
   // `previously_unknown` is true if an earlier call with this request id ended as Unknown. If this call
-  // generated the request id itself, `own_id_unix_ms` is the time in that id. It is nullopt if the caller
-  // supplied the id, which then must not be replaced.
+  // generated the request id itself, `own_id_unix_ms` is the time in that id. It is nullopt if the method has
+  // no request id, or if the caller supplied the id, which then must not be replaced.
   WriteOutcomeTracker(bool previously_unknown, std::optional<std::int64_t> own_id_unix_ms)
       : unknown_(previously_unknown), own_id_unix_ms_(own_id_unix_ms) {}
 

@@ -41,9 +41,9 @@ node::Deadline deadline_or_default(const std::optional<node::Deadline>& wanted) 
                          std::chrono::milliseconds(base::kDefaultDeadline_ms));
 }
 
-// Passes a stream's handle to its exchange, on the network thread. Does nothing if the stream has ended by
-// then, because an HTTP/1.1 connection may already be serving another stream, whose handle must not be
-// replaced.
+// Passes the handle of a stream's producer to the stream's exchange. Runs on the network thread. Does nothing
+// if the stream has ended, because an HTTP/1.1 connection may already be serving another stream, whose handle
+// must not be replaced.
 void keep_handle(const std::weak_ptr<Exchange>& weak, service::Outbox& outbox,
                  std::unique_ptr<service::StreamHandle> handle) {
   if (const auto exchange = weak.lock(); exchange && !outbox.has_ended()) {
@@ -226,8 +226,9 @@ void Router::refresh_origins() {
   for (const auto& peer : targets_->node.status().nodes) {
     members.push_back(peer.http_address);
   }
-  // Do not cache an incomplete list. The list goes into the web app's Content-Security-Policy, so a tab that
-  // loads an outdated list cannot connect to the missing nodes until it is reloaded.
+  // Do not cache the members' HTTP addresses while some are still unknown. The list goes into the web app's
+  // Content-Security-Policy, so a tab that loads an outdated list cannot connect to the missing nodes until
+  // it is reloaded.
   const bool has_all_addresses = !members.empty() && std::ranges::none_of(members, &std::string::empty);
   origins_expire_at_ = now + (has_all_addresses ? kOriginsCacheTime : std::chrono::milliseconds(0));
   origin_policy_->set_members(members);
@@ -456,7 +457,8 @@ Response Router::serve_health_or_web_app(const Request& request) {
   }
   if (auto file = web_app_.get(request, origin_policy_->connect_sources(),
                                options_.tls_policy.certificate_manager != nullptr)) {
-    // Browsers apply HSTS to all ports of a host name, so send it only if the chat has that name to itself.
+    // Browsers apply HSTS to all ports of a host name, so send it only if the chat has that name to itself:
+    // the advertised address has no path, and the request's Host is that name without a port.
     const base::WebAddress& advertised = options_.advertise;
     if (options_.tls_policy.requires_tls() && advertised.path == "/" && !advertised.host_port.is_loopback() &&
         request.header("host") == advertised.host_port.host) {

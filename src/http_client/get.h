@@ -11,7 +11,8 @@
 namespace parley::http_client {
 
 // Returns the body of the response to GET `path`, whatever the HTTP status. Stops reading after 1 MiB.
-// The error is a message for the user.
+// If the connection closes after the headers, returns the part of the body that has arrived. The error is a
+// message for the user.
 [[nodiscard]] std::expected<std::string, std::string> get(const base::Address& node, const std::string& path,
                                                           std::chrono::steady_clock::time_point deadline);
 

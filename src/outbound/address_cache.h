@@ -33,11 +33,12 @@ class AddressCache {
   AddressCache(const AddressCache&) = delete;
   AddressCache& operator=(const AddressCache&) = delete;
 
-  // Returns the host's addresses, or an empty list if the lookup found none. Returns nullopt if the caller
+  // Returns the host's addresses, or an empty list if no lookup has found any. Returns nullopt if the caller
   // must wait for a lookup, and call again after `on_lookup_finished`.
   //
-  // Addresses that are between one and ten minutes old are still returned, while a lookup refreshes them. If
-  // that lookup fails, the old addresses stay in use, so that deliveries continue during an outage of DNS.
+  // If the last lookup finished between one and ten minutes ago, the addresses are still returned while a new
+  // lookup refreshes them. If a lookup fails, the previous addresses stay in use, however old they are, so
+  // that deliveries continue during an outage of DNS.
   [[nodiscard]] std::optional<Addresses> find(const std::string& host);
 
  private:

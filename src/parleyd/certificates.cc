@@ -109,8 +109,8 @@ std::expected<std::vector<std::string>, std::string> check_certificates(const Op
     const std::string message = "the user " + owner->name + ", who owns " + options.data_folder +
                                 ", cannot start the node: " + as_service.error();
     // The owner could not open the certificates. That is an error if the owner can access the data folder. If
-    // not even that is possible, the service probably sees different paths than this command, as in a
-    // container. The check then proves nothing, so its failure is only a warning.
+    // the owner cannot, the service probably sees different paths than this command, as in a container. The
+    // check then proves nothing, so its failure is only a warning.
     if (::access(options.data_folder.c_str(), X_OK) == 0) {
       return std::unexpected(message);
     }

@@ -34,8 +34,8 @@ class Certificates {
 };
 
 // Checks the certificates for `parleyd check-config`. Returns warnings, or an error if the service could not
-// start or clients would reject it. If root runs the check on another user's data folder, the process
-// switches to that user permanently, to test the service's access to the files.
+// start or clients would reject its certificate. If root runs the check on another user's data folder, the
+// process switches to that user permanently, to test the service's access to the files.
 [[nodiscard]] std::expected<std::vector<std::string>, std::string> check_certificates(const Options& options);
 
 }  // namespace parley::parleyd

@@ -25,8 +25,9 @@ std::expected<void, std::string> check_operations_files(const Options& options,
   if (!owner || options.operations_files.empty()) {
     return {};
   }
-  // Skip reading the files if the service's user (`owner`) cannot access even the data folder. The service
-  // then probably sees different paths, as in a container, so a failure to read them here would mean nothing.
+  // Skip reading the files if the process cannot switch to the service's user (`owner`), or if that user
+  // cannot access the data folder. In the second case the service probably sees different paths, as in a
+  // container, so a failure to read them here would mean nothing.
   const bool is_owner = ::geteuid() == owner->user || switch_user(*owner).has_value();
   if (!is_owner || ::access(options.data_folder.c_str(), X_OK) != 0) {
     return {};

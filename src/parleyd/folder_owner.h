@@ -19,9 +19,10 @@ struct FolderOwner {
 // Returns the owner of `folder` if this process runs as root and the folder belongs to another user.
 [[nodiscard]] std::optional<FolderOwner> other_owner_of(const std::string& folder);
 
-// If root runs this process on another user's folder, files that it creates from now on belong to that user,
-// unless the node's log belongs to root. Where the system allows it, the process keeps root's permissions, so
-// it can still read a backup that belongs to root. Prints a warning if it cannot create files as that user.
+// If root runs this process on another user's folder, makes the files that the process creates from now on
+// belong to that user. Does nothing if the node's log belongs to root. Where the system allows it, the
+// process keeps root's permissions, so it can still read a backup that belongs to root. Prints a warning if
+// it cannot create files as that user.
 void create_files_as_owner_of(const std::string& data_folder);
 
 // Gives up root's permissions permanently, and takes those of `owner` and the owner's groups.

@@ -43,7 +43,8 @@ struct ClusterProbe {
   std::uint64_t applied = 0;  // The last position that this node has applied.
   std::vector<ProbedMember> others;
 
-  // Returns true if the cluster has a majority, or would have one again once this node is started.
+  // Returns true if the cluster has a majority, or would have one again once this node is started. Returns
+  // false if no other member is reachable, even if this node is the only voter.
   [[nodiscard]] bool has_majority() const;
   // Returns a member that accepts writes, is healthy and has applied at least as much as this node, or null
   // if there is no such member.

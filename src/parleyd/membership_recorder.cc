@@ -97,7 +97,8 @@ void MembershipRecorder::derive_guard() {
   const bool is_enrolled_only = std::ranges::any_of(others, is_enrollment_entry);
   // With --reset or --cluster, the operator allows a new cluster to be bootstrapped, but only if the old one
   // no longer exists. Bootstrap already requires the nodes in --cluster to have no data. Require the same of
-  // the former members that --cluster does not list.
+  // the former members that --cluster does not list. A machine that was enrolled in a cluster, and whose
+  // settings name no other node, waits to join that cluster instead.
   const bool may_start_over = options_.reset || options_.has_cluster_list;
   if (may_start_over && !(is_enrolled_only && would_bootstrap_alone(options_))) {
     for (const base::RecordedNode& node : others) {

@@ -29,7 +29,7 @@ struct CertificateManagerOptions {
   std::string folder;              // The folder that holds the cluster's CA.
   std::vector<std::string> hosts;  // The names and addresses by which clients reach this node.
   std::string web_app_host;        // The host that browsers use (--advertise-http).
-  // The operator's certificate chain. If empty, clients get the node's own certificate.
+  // The operator's certificate chain. If empty, the node's own certificate is used instead.
   std::string chain_file;
   std::string key_file;
 };
@@ -45,7 +45,8 @@ class CertificateManager {
   [[nodiscard]] Context for_clients() const;
 
   // The first problem that the last refresh() or set_public_certificate() found. They check the cluster's CA,
-  // then the public certificate, and then the certificate that other clients get.
+  // then the public certificate, and then the certificate for clients that do not ask for the public
+  // certificate's host.
   [[nodiscard]] CertificateProblem problem() const;
 
   // Renews the node's own certificate if that is due, and rereads the operator's certificate files. Returns

@@ -31,7 +31,8 @@ class Context {
   // For answering a TLS-ALPN-01 challenge. The only ALPN protocol that it accepts is kAcmeProtocol.
   [[nodiscard]] static Result<Context> for_challenge(const Credential& credential);
   // For both ends of a connection between nodes. Requires TLS 1.3, and a certificate from the CA in `ca_pem`
-  // or in `other_ca_pem`. The former must have issued `credential`.
+  // or in `other_ca_pem`. Only a client that offers kJoinProtocol may omit its certificate. The CA in
+  // `ca_pem` must have issued `credential`.
   [[nodiscard]] static Result<Context> for_peers(const Credential& credential, const std::string& ca_pem,
                                                  const std::string& other_ca_pem = {});
   // For a client that verifies the server's certificate against the CAs in `trust`.

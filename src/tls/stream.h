@@ -61,7 +61,8 @@ class Stream {
   // CA signed the other end's certificate.
   [[nodiscard]] bool peer_is_signed_by(std::string_view fingerprint) const;
   // For a connection between nodes, these return the fingerprints of the CAs that issued this end's
-  // certificate and the other end's verified certificate. The latter is empty before the handshake.
+  // certificate and the other end's verified certificate. peer_ca_fingerprint() is empty before the
+  // handshake.
   [[nodiscard]] std::string own_ca_fingerprint() const;
   [[nodiscard]] std::string peer_ca_fingerprint() const;
 

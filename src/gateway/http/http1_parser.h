@@ -49,9 +49,9 @@ class Http1Parser {
   // Returns the number of body bytes received so far.
   [[nodiscard]] std::size_t body_bytes() const;
 
-  // Returns the parts of the request that its rejection depends on: the path, and the Host and Origin
-  // headers. Parts that have not arrived yet are missing, and a missing path is "/". After take_request(),
-  // all parts are missing.
+  // Returns the parts of the request that are needed to build an error response: the path, and the Host and
+  // Origin headers. Parts that have not arrived yet are missing, and a missing path is "/". After
+  // take_request(), all parts are missing.
   [[nodiscard]] Request head_for_rejection() const;
 
   // Returns the request, or an error if its version, target or headers are invalid. Must be called only once,

@@ -30,7 +30,7 @@ class InboundGrpcWire final : public PeerWire, public MessageReceiver {
 
   // PeerWire
   void send(std::string frame) override { (void)out_->send(std::move(frame)); }
-  // The peer dialled this wire, so this node sends only Hellos on it, which cannot fill it.
+  // This wire is never full. The peer dialled it, so this node sends only Hellos on it.
   [[nodiscard]] bool is_full() const override { return false; }
   void allow_large_frames() override { allows_large_frames_ = true; }
   void refuse(const std::string& reason) override;
@@ -51,7 +51,8 @@ class InboundGrpcWire final : public PeerWire, public MessageReceiver {
 };
 
 // Opens the peer stream on a connected socket. `host` is the peer's address as configured, and becomes the
-// :authority header. The caller ends the connection by closing the returned wire.
+// :authority header. `scratch` is a read buffer that several wires share. The caller ends the connection by
+// closing the returned wire.
 [[nodiscard]] std::shared_ptr<PeerWire> open_grpc_wire(EventLoop& loop, std::unique_ptr<Socket> socket,
                                                        std::span<char> scratch, KeepaliveOptions keepalive,
                                                        const std::string& host, PeerWire::Owner& owner);

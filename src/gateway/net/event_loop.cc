@@ -17,7 +17,8 @@ namespace parley::gateway {
 namespace {
 
 // The time limits for the parts of one loop iteration. They keep an iteration short, however many sockets are
-// ready and however much work is queued.
+// ready and however much work is queued. kTaskSlice is the time after which should_yield() asks one task to
+// return.
 constexpr std::chrono::microseconds kPollSlice{2'000};
 constexpr std::chrono::microseconds kRequestSlice{1'000};
 constexpr std::chrono::microseconds kStreamSlice{500};

@@ -60,7 +60,8 @@ class EventLoop : public service::Executor {
   [[nodiscard]] bool is_last_task_of_client() const { return is_last_task_of_client_; }
   [[nodiscard]] ClientId new_client_id() { return last_client_id_ = last_client_id_.next(); }
 
-  // A stall is a time for which consensus could not run: a long iteration, or a timer that fired late.
+  // Records a stall that lasted from `since` until now. A stall is a time for which consensus could not run:
+  // a long iteration, or a timer that fired late.
   void record_stall(std::chrono::steady_clock::time_point since);
   [[nodiscard]] std::chrono::nanoseconds longest_recent_stall();
 

@@ -18,10 +18,10 @@ struct GatewayLimits {
   std::size_t max_incoming_body_bytes = 256UL * 1024 * 1024;
   std::size_t small_body_bytes = 64UL * 1024;
   // Limits for the requests that wait for a worker, in each size class (see WorkerPool). A request is
-  // rejected if its class would then hold more than `max_worker_bytes`. If the request's connection already
-  // has a request waiting in that class, the class's limit is only half as large, and the connection may hold
-  // at most `max_worker_bytes_per_connection`. A rejected RPC fails with RESOURCE_EXHAUSTED, and a rejected
-  // post to an incoming hook gets the status 503.
+  // rejected if its class would then hold more than `max_worker_bytes`. If its connection already has a
+  // request waiting in that class, two stricter limits apply: half of `max_worker_bytes` for the class, and
+  // `max_worker_bytes_per_connection` for that connection's requests in the class. A rejected RPC fails with
+  // RESOURCE_EXHAUSTED, and a rejected post to an incoming hook gets the status 503.
   std::size_t max_worker_bytes = 128UL * 1024 * 1024;
   std::size_t max_worker_bytes_per_connection = 32UL * 1024 * 1024;
   // The time for the headers of an HTTP/1.1 request. A new connection also has this long for its TLS
@@ -50,7 +50,7 @@ struct GatewayLimits {
   // Limits for the outbox of one RPC stream. A stream that exceeds them ends with RESOURCE_EXHAUSTED.
   std::size_t max_queued_events = 1'024;
   std::size_t max_queued_size_bytes = 4UL * 1024 * 1024;
-  std::size_t max_downloads = 200;  // Concurrent GET downloads. Each buffers a few chunks.
+  std::size_t max_downloads = 200;  // Concurrent downloads, including HEAD. Each buffers a few chunks.
   // How long a post to an incoming hook may take, including retries during an election. Many senders give up
   // after 10 seconds.
   std::chrono::milliseconds hook_timeout{9'000};

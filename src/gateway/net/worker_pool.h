@@ -40,8 +40,9 @@ class WorkerPool {
   // Returns the upper size limit of the size class (see kSizeClasses) to which a job of `work_bytes` belongs.
   [[nodiscard]] static std::size_t class_limit(std::size_t work_bytes);
 
-  // Queues a task. Returns false instead if the limit on waiting work has been reached, either for this
-  // client or for the task's whole size class. `held_bytes` is the memory that the task holds while it waits.
+  // Queues a task. Returns false instead if the pool is stopping, or if the limit on waiting work has been
+  // reached, either for this client or for the task's whole size class. `held_bytes` is the memory that the
+  // task holds while it waits.
   [[nodiscard]] bool try_submit(ClientId client, std::size_t work_bytes, std::size_t held_bytes, Task task);
   // Queues a task regardless of the limits. For a task that must not be rejected, and whose memory is limited
   // elsewhere.

@@ -30,7 +30,7 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   [[nodiscard]] const std::string& address() const { return address_; }
   void start();
   // Sends the messages in the link's queue until the wire is full. Does nothing before the peer's Hello has
-  // arrived.
+  // arrived, after finish(), or on a replacement before take_over().
   void send_queued();
   // Sends this node's Hello again after a change. If the handshake is still in progress, sending is postponed
   // until the peer's Hello has arrived.
@@ -41,8 +41,8 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   void abort();
 
   [[nodiscard]] bool is_established() const { return is_established_; }
-  // Returns true if this node's certificate is not from its current CA, or if the peer's is from a retired
-  // CA.
+  // Returns true if the certificate that this node presented on this connection is not from its current CA,
+  // or if the peer's certificate is from a retired CA.
   [[nodiscard]] bool has_outdated_certificates() const;
   // Returns a new connection attempt to the same address, which is meant to replace this connection. The
   // replacement sends no queued messages until take_over() is called on it.

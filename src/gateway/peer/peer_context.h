@@ -33,7 +33,7 @@ struct PeerContext {
   bool stopping = false;                 // Once true, no peer is dialled and incoming messages are ignored.
   std::vector<char> scratch;             // Shared read buffer. The next read on any connection overwrites it.
   std::set<std::string> logged_lines;    // The lines that log_once() has already logged.
-  std::set<base::NodeId> members;        // The members among the peers of the last call of set_peers().
+  std::set<base::NodeId> members;        // The peers that the last set_peers() call marked as members.
   base::HostResolver host_resolver;
 
   [[nodiscard]] KeepaliveOptions keepalive_options() const {
@@ -44,7 +44,8 @@ struct PeerContext {
   // plaintext connection is never retired.
   [[nodiscard]] bool is_retired_ca(const std::string& fingerprint) const;
   // Decides whether to accept a peer's Hello, on an incoming or an outgoing connection. Returns the reason if
-  // the peer is rejected. During a CA rotation, a new node is always rejected. Otherwise `handler` decides.
+  // the peer is rejected. During a CA rotation, a peer that has no cluster id and is not in `members` is
+  // always rejected. Otherwise `handler` decides.
   [[nodiscard]] std::expected<void, std::string> admit(const node::Hello& peer) const;
   // These log a line unless it is in `logged_lines`, which is cleared when it grows too large.
   void warn_once(const std::string& message) { log_once({.text = message}); }

@@ -15,9 +15,9 @@ namespace parley::gateway {
 
 namespace {
 
-// The limit for queued bulk messages, which are the blob messages, forwarded calls and responses that exceed
-// kBulkMessageBytes. The limit keeps Raft messages from waiting behind much bulk data. It does not apply to a
-// bulk message that is the only one in the queue.
+// The limit for queued bulk messages. A bulk message is a blob message, a forwarded call or a call's
+// response, if its size exceeds kBulkMessageBytes. The limit keeps Raft messages from waiting behind much
+// bulk data. A bulk message may exceed the limit if the queue holds no other bulk message.
 constexpr std::size_t kMaxQueuedBulkBytes = 2UL * 1024 * 1024;
 
 std::size_t bulk_bytes(const node::PeerMessage& message, std::size_t size_bytes) {
@@ -221,7 +221,7 @@ bool PeerLink::on_peer_hello(const node::Hello& hello) {
   }
   // Rule 10: if a reconnect reaches a different process, report the link as lost. The new process has not
   // received the messages sent to the old one, and is no longer the leader if the old one was. A peer whose
-  // Hello has no process id is compared by its incarnation only.
+  // Hello has no process run id is compared by its incarnation only.
   const node::PeerIdentity responder{.member = hello.self, .process_run_id = hello.process_run_id};
   if (connected_peer_ != responder) {
     mark_down(node::LinkLoss::closed);
@@ -279,8 +279,9 @@ void PeerLink::on_connection_ended(bool was_established, bool timed_out, const s
     }
     context_.handler->on_refused(id_, refusal);
   }
-  // Rule 10: when an established connection closes, report the peer as lost only if one immediate reconnect
-  // fails too.
+  // Rule 10: when an established connection closes, try one immediate reconnect before reporting the peer as
+  // lost. Do not try it after a keepalive timeout, or if the connection was itself such a reconnect and did
+  // not become stable.
   if (was_established && !timed_out && !std::exchange(has_used_immediate_reconnect_, true)) {
     dial();
     return;

@@ -62,7 +62,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   PeerLink& operator=(const PeerLink&) = delete;
 
   [[nodiscard]] const std::shared_ptr<PeerQueue>& queue() const { return queue_; }
-  // The id that the link was configured with, which may be unset. connected_id() is the node that it reached.
+  // The node id that the link was configured with, which may be unset. connected_id() is the node that the
+  // link has reached.
   [[nodiscard]] base::NodeId id() const { return id_; }
   [[nodiscard]] const std::vector<std::string>& addresses() const { return addresses_; }
   [[nodiscard]] std::optional<base::NodeId> connected_id() const {
@@ -79,8 +80,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   // Disconnects because another link to the same peer replaces this one. This link dials again once the other
   // link is down.
   void yield_to_other_link();
-  // Returns true unless the connection uses certificates that a CA rotation has outdated. In that case, it
-  // begins to replace the connection. The old connection carries the messages until the new one is
+  // Begins to replace the connection if it uses certificates that a CA rotation has outdated. Returns true if
+  // there is nothing left to replace. The old connection carries the messages until the new one is
   // established. Messages then wait in the queue until the peer has read the old connection to its end, so
   // none is lost or reordered. If either step fails or times out, the old connection is closed anyway.
   [[nodiscard]] bool renew_connection();
@@ -102,7 +103,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   // Returns nullopt if `address` is malformed, cannot be resolved, or is still being looked up.
   [[nodiscard]] std::optional<Endpoint> resolve(const std::string& address);
   // Handles a Hello from the dialled node. Returns false if the connection must be closed, because the node
-  // is not the expected peer, fails admission, or already has another link.
+  // is not the expected peer or fails admission, or because PeerLinks::claim() prefers another link to that
+  // node.
   bool on_peer_hello(const node::Hello& hello);
   // Called when the connection or connection attempt has ended. `was_established` is true if the peer's Hello
   // had been accepted and the peer did not reject this node.

@@ -15,9 +15,9 @@
 
 namespace parley::gateway {
 
-// Decodes `message` into protobuf bytes. Returns nullopt if decoding and then parsing the result would be
-// more work than processing `max_work_bytes` bytes (see WorkerPool). `message` can then be passed again with
-// a higher limit. Thread-safe.
+// Decodes `message` into protobuf bytes. Returns nullopt if decoding and then parsing the result would cost
+// more than `max_work_bytes`, in WorkerPool's "work bytes". `message` can then be passed again with a higher
+// limit. Thread-safe.
 [[nodiscard]] std::optional<base::Result<std::string>> try_decode(const RpcMethod& method,
                                                                   RequestMessage& message,
                                                                   std::size_t max_work_bytes);

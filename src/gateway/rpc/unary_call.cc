@@ -8,8 +8,8 @@
 namespace parley::gateway {
 namespace {
 
-// Estimates the cost of encoding the response, as the number of bytes to process, which is WorkerPool's
-// measure of work. A protobuf response counts as zero, because it is only copied, which is cheap at any size.
+// Estimates the cost of encoding the response, in WorkerPool's "work bytes". A protobuf response counts as
+// zero, because it is only copied, which is cheap at any size.
 std::size_t encoding_work_bytes(const base::Result<service::EncodedResponse>& result, Codec codec) {
   if (!result) {
     return result.error().message.size();

@@ -30,8 +30,8 @@ class ClientConnection {
 
   virtual ~ClientConnection() = default;
   virtual void close() = 0;
-  // Begins a graceful shutdown. An HTTP connection stops accepting requests, and answers those that are being
-  // handled before it closes. Other connections close at once.
+  // Begins a graceful shutdown. An HTTP connection stops accepting requests, and closes once it has answered
+  // the requests in progress. Other connections close at once.
   virtual void drain() = 0;
   // The Listener polls this method, and calls on_timer() if it returns true. on_timer() acts on the expired
   // timeout, usually by closing the connection.

@@ -186,8 +186,8 @@ void Http2Connection::drain() {
 
 // Extends the connection's timeouts if the client's TCP stack has acknowledged part of a backlog of output.
 // Such a client may answer a PING late, because the PING waits behind the backlog, first in this node's
-// kernel and then in the client's. This node cannot observe the wait in the client's kernel, so it allows the
-// idle timeout for that.
+// kernel and then in the client's. This node cannot observe the wait in the client's kernel, so it waits up
+// to `idle_timeout` after the last progress for the PING's reply.
 void Http2Connection::sample_progress(Time now) {
   if (!progress_.sample(*accepted_.socket, now)) {
     return;

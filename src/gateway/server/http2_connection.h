@@ -46,7 +46,8 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   [[nodiscard]] std::string remote_host() const { return accepted_.socket->remote_host(); }
   [[nodiscard]] nghttp2_session* session() const { return session_.get(); }
   [[nodiscard]] ClientId client() const { return client_; }
-  // Schedules a write behind the connection's other tasks of this kind, so that their output leaves together.
+  // Schedules a write after the connection's queued tasks of `task_kind`, so that their output shares one
+  // write.
   void schedule_flush(TaskKind task_kind = TaskKind::requests);
   // Writes the output that a stream has produced after a wake-up. If more stream tasks of this connection are
   // queued, schedules one write after them instead. A write may close the connection and its streams.

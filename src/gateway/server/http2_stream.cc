@@ -204,8 +204,8 @@ bool Http2Stream::is_stalled_for(std::chrono::milliseconds timeout, Time now) co
 }
 
 // Many clients reopen a flow-control window only after consuming half of it. A slow reader with a large
-// window therefore shows no progress for a long time, and gets one more write timeout for each MiB of its
-// window, up to kMaxWindowMib.
+// window then shows no progress for a long time, so a download's timeout grows by one `write_timeout` for
+// each MiB of the client's window, up to kMaxWindowMib.
 std::chrono::milliseconds Http2Stream::download_timeout() const {
   constexpr std::uint32_t kMaxWindowMib = 16;
   const std::uint32_t window_bytes =

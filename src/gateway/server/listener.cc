@@ -36,7 +36,8 @@ namespace asio = boost::asio;
 using asio::posix::stream_descriptor;
 using Clock = std::chrono::steady_clock;
 
-// How often the timeouts of connections are checked, and how long one tick may spend handling them.
+// The Listener checks the timeouts of connections periodically, in tick(). These are the time between two
+// ticks, and the time that one tick may spend handling timeouts.
 constexpr auto kTimerTick = std::chrono::milliseconds(100);
 constexpr auto kTimerTickSlice = std::chrono::milliseconds(2);
 // Checking thousands of connections would block the thread for many milliseconds. A tick therefore checks

@@ -17,7 +17,7 @@ inline constexpr std::string_view kFilesPrefix = "/files/";
 
 struct DownloadRequest {
   chat::FileId id;              // None if the path contains no valid file id.
-  std::string ticket;           // From the query. It replaces the Authorization header in a file link.
+  std::string ticket;           // From the query. A file link has it instead of an Authorization header.
   bool force_download = false;  // True if the query has the parameter "download".
   // True if the query contains "room_preview". The caller may then also read a file from an open room that it
   // has not joined. See GetFileRequest in api.proto.

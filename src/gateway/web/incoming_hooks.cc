@@ -111,8 +111,9 @@ void IncomingHooks::on_attempt_finished(const PostPtr& post, std::optional<base:
     post->last_error = *std::move(error);
     wait_for_leader(post);
   } else if (post->may_have_posted) {
-    // The refusal of this attempt, for example because the hook was deleted meanwhile, would tell the sender
-    // that nothing was posted. So send the temporary error of the earlier attempt instead.
+    // An earlier attempt may have posted the message. The refusal of this attempt, for example because the
+    // hook was deleted meanwhile, would suggest that nothing was posted. So send the previous attempt's
+    // temporary error instead.
     post->respond(hook_error_response(post->last_error));
   } else {
     post->respond(hook_error_response(*error));

@@ -72,8 +72,8 @@ std::optional<Response> WebAppServer::get(const Request& request, const std::str
   if (file == files_.end()) {
     return std::nullopt;
   }
-  // Over TLS, index.html is sent uncompressed. It is small and holds no secret, but security scanners report
-  // a compressed document as vulnerable to BREACH.
+  // A node with TLS sends index.html uncompressed. It is small and holds no secret, but security scanners
+  // report a compressed document as vulnerable to BREACH.
   const EncodedContent content =
       choose_encoding(*file, has_tls && file->path == "/" ? "" : request.header("accept-encoding"));
   const std::string etag =

@@ -16,7 +16,8 @@ class WebAppServer {
   explicit WebAppServer(std::span<const EmbeddedFile> files) : files_(files) {}
 
   // Builds the response to a GET or HEAD request, or returns nullopt if there is no such file.
-  // `connect_sources` lists the origins that the web app may call.
+  // `connect_sources` lists the origins that the web app may call. `has_tls` is true if the node has TLS
+  // configured, whether or not this request uses it.
   [[nodiscard]] std::optional<Response> get(const Request& request, const std::string& connect_sources,
                                             bool has_tls) const;
 
