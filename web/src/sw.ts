@@ -22,7 +22,7 @@ const kRoot = new URL('./', self.location.href).pathname;
 const kAssets = `${kRoot}assets/`;
 const kFiles = new Set(__PAGE_FILES__.map((name) => kRoot + name));
 
-// Not every browser has this method yet.
+// The install event with addRoutes(), which not every browser has.
 interface RoutingInstallEvent extends ExtendableEvent {
   addRoutes?(rule: { condition: { requestMethod: string }; source: 'network' }): Promise<void>;
 }

@@ -1,6 +1,7 @@
 // Calls a method of the API at whichever node responds. Each attempt has its own timeout. After a failure the
 // next node is tried, with a growing pause once every node has been tried. A read can be repeated at any
-// node. A write is repeated with the same request id.
+// node. A write is repeated with the same request id, unless the cluster refuses that id because this
+// machine's clock is wrong (see write_progress.ts).
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { create } from '@bufbuild/protobuf';
 import { Code, type Transport } from '@connectrpc/connect';
@@ -151,8 +152,8 @@ export class FailoverCaller {
     const token = this.#tokenOf(options);
     const leaderless = new Set<string>();
     let requestId = this.requestIds.make();
-    // Before login, do not probe for a live node first. The probe needs a session, so it would be rejected,
-    // and browsers log the rejection to the console.
+    // Do not probe for a live node while nobody is logged in. The probe needs a session, so it would be
+    // rejected, and browsers log the rejection to the console.
     const mayBeDead = token !== undefined && token === this.token && !this.nodes.hasRespondedRecently;
     let found = mayBeDead ? await this.#findLiveNode(leaderless) : undefined;
     if (found === null)
@@ -212,8 +213,8 @@ export class FailoverCaller {
     return node;
   }
 
-  // Makes a single attempt at `node`, and records in `nodes` if the attempt succeeded or the node seems to be
-  // down.
+  // Makes a single attempt at `node`, without retrying. A success, or a sign that the node is down, is
+  // recorded in `nodes`.
   async callOnce<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,

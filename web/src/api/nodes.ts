@@ -46,7 +46,7 @@ export class Nodes {
   }
 
   // Replaces the known nodes with `addresses` from GetStatus, each HOST:PORT or a URL. The node that served
-  // the web app is always kept.
+  // the web app is always kept. Does nothing if none of the addresses is usable.
   update(addresses: readonly string[]): void {
     const servingNode = new URL(this.servingNode);
     const origins = addresses

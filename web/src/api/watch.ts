@@ -90,8 +90,9 @@ export class Watch {
         continue;
       }
       if (streamEnd.info && (isSessionEnd(streamEnd) || !isRetryable(streamEnd))) {
-        // If the user has logged in again, the watch continues in the new session. The token is compared twice,
-        // because the handler may find a session that another tab has stored.
+        // The watch ends only if the session is still the one in which this stream started. Otherwise it
+        // continues in the new session. The token is compared again after onEnd(), because the handler may
+        // switch to a session that another tab has stored.
         if (this.caller.token === token) this.handler.onEnd(streamEnd);
         if (this.caller.token === token) return;
         tried.clear();

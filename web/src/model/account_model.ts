@@ -222,7 +222,8 @@ export class AccountModel implements FeedHandler {
     });
   }
 
-  // Loads more pages of direct conversations until the list has all unread and favorite ones.
+  // Loads more pages of direct conversations until the list has all unread and favorite ones, or has reached
+  // the size limit of Conversations.mayLoadLater().
   #keepImportantConversationsLoaded(): void {
     const { signal } = this.#lifetime;
     const isIncomplete = computed(
@@ -415,7 +416,8 @@ export class AccountModel implements FeedHandler {
 
   #applyErasure({ event: { case: kind, value } }: WatchResponse): void {
     const areMessagesErased = kind === 'deleted' && value.conversationId !== 0n;
-    // The first message of a thread with remaining replies is retracted instead, without an actor.
+    // If an erased message starts a thread that still has replies, the cluster retracts the message instead
+    // of deleting it. The event of such a retraction names no actor.
     const isThreadStartErased = kind === 'messageChanged' && value.actor === '' && changesText(value);
     const isRoomDeleted = kind === 'roomChanged' && value.roomDeleted;
     const isPersonErased = kind === 'profileChanged' && value.gone;
@@ -425,7 +427,7 @@ export class AccountModel implements FeedHandler {
   }
 
   // Names and texts are copied into quotes, previews, activity items and cached pages. After a rename or an erasure,
-  // this replaces them all instead of searching for the affected ones.
+  // this method reloads everything and has the cached pages deleted, instead of searching for the affected copies.
   #discardCopies(): void {
     this.#context.platform.keyValue.set(this.#cacheTimeKey, null);
     this.#reloadSoon();

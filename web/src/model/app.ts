@@ -197,7 +197,8 @@ class ParleyApp implements RunningApp {
   }
 
   #start(store: Store): void {
-    // The account's model continues when the account gets a new session or a new name.
+    // Depend only on the account's id, so that a new session or a new name does not recreate the
+    // AccountModel.
     const accountId = computed(() => accountIdOf(this.session.value));
     this.#stops.push(
       effect(() => {

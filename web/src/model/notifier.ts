@@ -138,9 +138,9 @@ export class Notifier {
     }
   }
 
-  // Whether the message is an old one that a resumed stream is replaying. The message must look old, and the
-  // stream must also be one that may replay. The age alone would be unreliable, because this machine's clock
-  // may be wrong.
+  // Whether the message is an old one that a resumed stream is replaying. The message must be older than
+  // kReplayAge_ms, and the stream must have started only recently. The age alone would be unreliable, because
+  // this machine's clock may be wrong.
   #isReplayed({ message, editedAt }: Candidate): boolean {
     const at = dateOf(editedAt === undefined ? message.sentAt : message.details?.editedAt);
     return this.#context.feed.mayReplay && Date.now() - Number(at) > kReplayAge_ms;
@@ -188,7 +188,8 @@ export class Notifier {
     this.#timer = undefined;
     const due = [...this.#waiting.values()];
     await this.#context.activity.settled();
-    // Choose one message per conversation: the last queued activity, or else the last queued message.
+    // Choose one message per conversation to notify of: the last whose reason is 'activity', or else the last
+    // whose reason is 'conversation'.
     const chosen = new Map<bigint, { candidate: Candidate; isActivity: boolean }>();
     for (const candidate of due) {
       if (!this.#waiting.has(candidate.message.id)) continue;

@@ -5,8 +5,9 @@ import { toEmptyOutcome, toOutcome } from '../common/outcomes';
 import type { Admin } from '../contract/accounts';
 import { accountRef } from './access';
 
-// The timeouts of a call for which the node contacts the provider. An early retry could not succeed in finishing a
-// login, because the provider accepts each code only once.
+// The timeouts of a call for which the node contacts the single sign-on provider. The first attempt gets most of the
+// time, because the provider accepts a login's code only once, so a retry would be refused if the first attempt had
+// already used the code.
 export const kProviderTimeouts: CallOptions = { attempt_ms: 25_000, timeout_ms: 30_000 };
 
 const methods = LoginService.method;

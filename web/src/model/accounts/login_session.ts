@@ -1,6 +1,6 @@
 // Logs in and out, and tracks the current session. All tabs of one browser share one session per web app
-// address. The token is valid at every node. It is stored in localStorage, and never appears in a URL
-// in readable form.
+// address. The session's token is valid at every node. It is stored in localStorage, and never appears in a
+// URL in readable form.
 //
 // A write to localStorage reaches the other tabs after a delay. Suppose that tab B logs in again and ends the
 // old session. A node may reject the old token in tab A before A sees the new token, and A then overwrites the

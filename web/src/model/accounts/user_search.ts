@@ -12,7 +12,8 @@ const kPageSize = 500;
 // The most typed letters that go into a glob. The glob has a `*` around each letter, and the API accepts at
 // most 64 characters.
 const kMaxLetters = 31;
-// After reading this many pages from the API, the search returns the matches that it has found so far.
+// After reading this many pages from the API, a call of loadMore() returns the matches that it has found so
+// far.
 const kMaxPages = 20;
 
 interface GlobQuery {

@@ -54,8 +54,9 @@ export class DirectReplies {
       onLoaded: (loaded, position) => {
         const later = context.feed.since(position);
         this.#replies.value = later.reduce((replies, event) => this.#withEvent(replies, event), loaded);
-        // After a restore, `apply` skips the new cluster's events as late until a response is accepted. So check
-        // here for a skipped "Mark unread".
+        // A restored cluster reuses log positions, so until a response from that cluster is accepted, `apply`
+        // mistakes its events for ones that are already loaded, and skips them. A skipped "Mark unread" must
+        // still cause a reload.
         for (const event of later) this.#reloadIfMarkedUnread(event);
       },
     });

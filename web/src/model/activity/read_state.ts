@@ -102,8 +102,8 @@ export class ReadState {
     this.#items.add(ids);
   }
 
-  // Removes from `seenItems` the ids for which `isKept` returns false. An id stays while the cluster has not
-  // confirmed its read mark.
+  // Keeps in `seenItems` only the ids for which `isKept` returns true, and the ids whose read marks the
+  // cluster has not confirmed yet.
   pruneItems(isKept: (id: bigint) => boolean): void {
     const kept = [...this.seenItems.peek()].filter((id) => isKept(id) || this.#items.isWaiting(id));
     if (kept.length < this.seenItems.peek().size) this.seenItems.value = new Set(kept);

@@ -61,9 +61,8 @@ export class ClusterReader {
   }
 }
 
-// The result of loading a list. `isComplete` is true if all events after `position` were available and have
-// been applied to the list. Otherwise, or if the list has rejected the response, it is false and the list must
-// be loaded again.
+// The result of loading a list. If `isComplete` is false, the list must be loaded again: either some events
+// after `position` were missing or could not be applied, or the list has rejected the response.
 export interface LoadResult {
   readonly position: bigint;
   readonly isComplete: boolean;

@@ -19,8 +19,8 @@ export interface RefetcherContext<T> {
   readonly lifetime: AbortSignal;
   readonly load: () => Promise<Fetched<T>>;
   // Returns whether to use a response. After a rejection, the data is loaded again. By default, a response is
-  // rejected only if it is older than the last one that was used. That is not enough if events also update the
-  // data, because a newer response could still undo an event.
+  // rejected only if it is older than the last one that was used. Data that events also update needs its own
+  // `accept`, because a response that passes the default check can still be older than an applied event.
   readonly accept?: (source: ResponseSource) => boolean;
   readonly onLoaded: (data: T, position: bigint) => void;
   readonly onFailed?: (error: CallError) => void;

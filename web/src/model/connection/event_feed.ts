@@ -34,7 +34,7 @@ export interface FeedHandler {
   onSessionEnd(): void;
 }
 
-// The members that a list needs to bring a response up to date.
+// The part of the EventFeed that a list needs to apply the events that are newer than a response.
 export type EventHistory = Pick<
   EventFeed,
   'clusterId' | 'since' | 'hasAllSince' | 'hasDiscardedSince' | 'hasReached'
@@ -49,9 +49,9 @@ export class EventFeed implements WatchHandler {
   #watch: Watch | undefined;
   #node = '';
   #connected_ms = 0;
-  readonly #recent: WatchResponse[] = []; // All events after position `recentFrom`.
+  readonly #recent: WatchResponse[] = []; // All events after position `#recentFrom`.
   #recentFrom: bigint | undefined;
-  #lastDiscarded = 0n; // The position of the last event that was removed from `recent`.
+  #lastDiscarded = 0n; // The position of the last event that was removed from `#recent`.
   readonly #lifetime = new AbortController();
   readonly #stopWatching: (() => void)[] = [];
   #probe: AbortController | undefined;
@@ -369,7 +369,8 @@ export class EventFeed implements WatchHandler {
     // response reveals the gap.
     if (this.#position === undefined) return;
     // The cluster may have been restored from a backup while the browser had suspended this tab. A leader tab
-    // that was opened after the restore has no resync to forward, so compare the cluster id in its heartbeats.
+    // that was opened after the restore gets no resync that it could forward. So this tab detects the restore
+    // from the cluster id in the forwarded heartbeats.
     const { event } = response;
     const clusterId = event.case === 'heartbeat' ? event.value.asOf?.clusterId : undefined;
     const isNewCluster = !!clusterId && clusterId !== this.#clusterId;

@@ -91,7 +91,8 @@ export interface Access {
   resetPassword(code: string, newPassword: string): Promise<Outcome>;
   // Lists the user's own sessions if `of` is absent.
   sessions(of?: Person): Promise<Outcome<ListPage<DeviceSession>>>;
-  // Without `sessionId`, ends every session except the current one.
+  // Ends a session of the account `of`, or of the user if `of` is absent. Without `sessionId`, ends all of
+  // that account's sessions except the one that makes the call.
   endSessions(of?: Person, sessionId?: string): Promise<Outcome>;
   readonly admin: ReadonlySignal<Admin | undefined>; // Defined while the account is known to be an admin.
   refreshAdminStatus(): Promise<void>; // Refreshes `admin`. No event reports a change of the account's status.

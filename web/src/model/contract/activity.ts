@@ -50,8 +50,8 @@ export interface Activity {
   // The threads with unread replies in direct conversations, newest first. They are not activity items.
   readonly directThreads: ReadonlySignal<readonly DirectThread[]>;
   list(unreadOnly: boolean): ActivityList;
-  // Marks the item as read when the user presses its "Mark as read" button. No call is needed when the item's message
-  // has been on screen, because the timeline then marks the item.
+  // Marks the item as read when the user presses its "Mark as read" button. An item whose message the user sees in a
+  // conversation is marked through `Timeline.markSeen` instead.
   markRead(item: ActivityItem): Promise<Outcome>;
   markUnread(item: ActivityItem): Promise<Outcome>;
   markAllRead(): Promise<Outcome>;

@@ -9,7 +9,9 @@ export interface Delivery {
   readonly succeeded: boolean;
   readonly httpStatus: number; // Zero if there was no response, and for an incoming hook.
   readonly duration_ms: number;
-  readonly problem: string; // May also be set after a success, if the receiver's reply could not be posted.
+  // What went wrong. It may also be set after a success, if the hook's response could not be posted as the
+  // bot's reply.
+  readonly problem: string;
   readonly nodeId: number;
 }
 

@@ -64,7 +64,8 @@ export interface SsoRequest {
   readonly interrupted?: InterruptedAction | undefined;
 }
 
-// The new account of a first login needs a name from the user.
+// Returned when a person's first login through the provider creates an account, and the user must choose its
+// name.
 export interface NameRequest {
   readonly takenName: string; // Empty if the provider suggested no usable name.
   choose(name: string): Promise<Outcome<NameRequest | undefined>>;

@@ -196,7 +196,8 @@ export interface Timeline {
   readonly replyTarget: Signal<QuotedMessage | null>;
   readonly editing: Signal<EditInProgress | null>;
   // Stores the scroll position, at which the conversation opens next time in this tab. Pass undefined while
-  // the list is at its end. This method is cheap, and may be called after `close`.
+  // the list is at its end. No position is stored while reading is paused and messages are unread. This
+  // method is cheap, and may be called after `close`.
   saveScrollAnchor(anchor: ScrollAnchor | undefined): void;
   readonly typing: ReadonlySignal<readonly bigint[]>; // The ids of the other accounts that are typing here.
   reportTyping(): void; // Call it at every keystroke. The model throttles the reports.

@@ -19,7 +19,9 @@ export interface People {
   profile(id: bigint): Profile | undefined; // Reactive: reads a signal.
   // Marks these users as on screen, which keeps their profiles fresh, until the returned function is called.
   show(ids: readonly bigint[]): () => void;
-  refresh(): void; // Refetches the profiles on screen. Call it periodically, because no event reports who is online.
+  // Refetches the profiles on screen, except those fetched in the last 10 seconds. Call it periodically,
+  // because no event reports who is online.
+  refresh(): void;
   find(name: string): Promise<Outcome<Profile>>; // Takes an exact account name.
   // Changes the user's own profile.
   updateProfile(change: Partial<Pick<Profile, 'displayName' | 'about'>>): Promise<Outcome>;

@@ -2,7 +2,7 @@
 
 const kHeader_bytes = 65_536;
 const kLight = 200; // A pixel with at least this brightness is hard to see on white.
-const kDark = 70; // A pixel with at most this brightness is hard to see on the dark background.
+const kDark = 70; // A pixel with at most this brightness is hard to see on dark gray.
 // A background is acceptable if at most this share of the pixels is hard to see on it.
 const kNegligible = 0.1;
 

@@ -66,7 +66,8 @@ export class SingleSignOn {
     const all = this.#saved();
     const saved = all.find((each) => each.state === state);
     this.#save(all.filter((each) => each !== saved));
-    // Anyone can write such a URL, so not even its error text is shown unless this browser began the login.
+    // Anyone can forge the provider's redirect URL. So if this browser did not begin the login, ignore the
+    // URL's content, including its error text.
     if (!saved)
       return {
         request: undefined,

@@ -1,6 +1,7 @@
-// An excerpt is a range of older messages that is not adjacent to the loaded end of the conversation. It is
-// opened by a jump, for example to a search result or a quote. It grows in both directions as the user
-// scrolls, and is merged into the main window when the two meet.
+// An excerpt is a range of older messages that is not adjacent to the "main window", the MessageWindow that
+// holds the conversation's newest messages. It is opened by a jump, for example to a search result or a
+// quote. It grows in both directions as the user scrolls, and is merged into the main window when the two
+// meet.
 import { batch, type Signal } from '@preact/signals';
 
 import type { ListMessagesResponse } from '../../gen/parley/v1/api_pb';
@@ -107,9 +108,10 @@ export class Excerpt {
     batch(() => {
       this.#window.value = window;
       if (isAtEnd || (window.all.at(-1)?.id ?? 0n) >= (end.peek().all[0]?.id ?? 0n)) {
-        // Keep the main window's messages where the two overlap, because the page that reached them may come
-        // from a lagging node. This cannot roll back the excerpt: while an excerpt is open, only a reload
-        // extends the main window backwards, and the loader rejects a reload that would roll back either.
+        // Keep the main window's messages where the two overlap, because the excerpt's latest page may come
+        // from a lagging node. This undoes no change that the excerpt has shown: while an excerpt is open,
+        // only a reload adds older messages to the main window, and the loader rejects a reload that would
+        // undo a change in either window.
         end.value = window.followedBy(end.peek().all);
         this.close();
         onMerged();

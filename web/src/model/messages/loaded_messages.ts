@@ -1,5 +1,6 @@
-// The messages that an open conversation or thread has loaded, and the effect of each event on them. A
-// MessageWindow holds the newest messages and the shown range. After a jump, an Excerpt may be shown instead.
+// The messages that an open conversation or thread has loaded, and the effect of each event on them. `end` is
+// the main window, which holds the newest messages. After a jump, `excerpt` may hold a range of older
+// messages, which is then shown instead (see excerpt.ts).
 import { batch, computed, signal } from '@preact/signals';
 
 import { MemberChange, type Join, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';

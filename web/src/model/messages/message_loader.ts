@@ -317,7 +317,8 @@ export class MessageLoader {
     return true;
   }
 
-  // Replaces the main window with the pages of a reload, newest page first. `asOf` is their lowest position.
+  // Replaces the main window (`LoadedMessages.end`) with the pages of a reload, which are ordered newest
+  // first. `asOf` is their lowest position.
   #replace(pages: readonly ListMessagesResponse[], asOf: bigint): void {
     const { end } = this.#messages;
     const response = pages.flatMap(({ messages }) => messages).reverse();

@@ -43,8 +43,8 @@ export class Reading {
   // The messages that the user has seen since opening the conversation. They may still be unread, because
   // marking them takes a moment or is switched off.
   readonly #seenHere = signal<ReadonlySet<bigint>>(new Set());
-  // The message that the user opened from Activity. Its activity item may be marked as read even while
-  // reading is paused.
+  // The message that the user opened from Activity, a notification or the "Next mention" button. Its activity
+  // item may be marked as read even while reading is paused.
   #openedItem: bigint | undefined;
   #openedAt: bigint | undefined; // The id of the newest message at the first load.
   readonly #context: ReadingContext;
@@ -82,8 +82,10 @@ export class Reading {
     if (this.#pause.peek() === 'jump') this.#pause.value = undefined;
   }
 
-  // Returns how many more messages must be loaded to reach the first unread one and a few before it. Returns
-  // zero if marking as read is off, because the first unread message is then not a useful place to open.
+  // Returns how many more messages must be loaded to reach the first unread one and a few before it.
+  // `newestFirst` holds the messages fetched so far. Returns zero once there are kMaxLoadedUnread of those.
+  // Also returns zero if marking as read is off, because the first unread message is then not a useful place
+  // to open.
   missingUnread(newestFirst: readonly Message[]): number {
     if (!this.#isEnabled || newestFirst.length >= kMaxLoadedUnread) return 0;
     const missing = this.#options.unreadCount() - this.#unreadIn(newestFirst).length;
@@ -131,7 +133,8 @@ export class Reading {
     this.#context.readState.direct.add(ids.filter((id) => this.#seenHere.peek().has(id)));
   }
 
-  // Marks all messages as read. Their activity items stay unread, because the user has not seen the messages.
+  // Ends any pause in reading, and marks all messages as read unless marking as read is off. Their activity
+  // items stay unread, because the user has not seen the messages.
   markAllSeen(): void {
     if (this.#options.isPreview) return;
     this.#pause.value = undefined;

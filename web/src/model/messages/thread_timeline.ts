@@ -88,8 +88,8 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
   override apply(event: WatchResponse): void {
     super.apply(event);
     this.#guard.recordEvent(event);
-    // Skip a late event, which could bring back an earlier text. A preview has no log position, so every event
-    // is applied to it.
+    // Skip an event that the loaded state already includes, because applying it could bring back an earlier
+    // text. A preview has no log position, so every event is applied to it.
     if (this.isPreview || !this.#guard.isLate(event)) this.#applyToFirstMessage(event);
     if (this.#mayChangeFollowing(event)) void this.#refetcher.request(event.position);
   }
@@ -101,8 +101,8 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     if (!isAccepted || !this.#refetcher.isCurrent(source.position)) void this.#refetcher.request();
   }
 
-  // Returns the user's read position in the thread. Only followers have one, so in a room's thread nothing is
-  // unread for anybody else.
+  // Returns the user's read position in the thread. Only followers have a read position. For any other user
+  // this returns kMaxPosition, so that no reply in a room's thread counts as unread.
   protected override readUpTo(): bigint {
     const { following, readUpTo } = this.#state.value;
     if (!following) return kMaxPosition;

@@ -32,9 +32,10 @@ import { UploadScheduler } from './upload_scheduler';
 
 const kFirstAttemptTimeout_ms = 2_500;
 const kMaxAttemptTimeout_ms = 10_000;
-// How long an attempt in flight can still take effect. If a node refuses a request id as too far in the future, but the
-// id becomes valid within this time, such an attempt could succeed with that id. The value covers one attempt's
-// timeout, the delay of the response that reported the node's time, and the difference between two nodes' clocks.
+// How long an attempt in flight can still take effect. If a request id that was refused as too far in the
+// future becomes valid within this time, another attempt with that id could still succeed. The value covers
+// one attempt's timeout, the delay of the response that reported the node's time, and the difference between
+// two nodes' clocks.
 const kInFlightWindow_ms = 3 * kMaxAttemptTimeout_ms;
 const kFirstPause_ms = 100;
 const kMaxPause_ms = 2_000;
@@ -163,8 +164,8 @@ export class Outbox {
 
   async discard(key: string): Promise<void> {
     const { before, after } = (await this.#change(key, (entry) => applyStep('discard', entry))) ?? {};
-    // Delete the discarded entry's uploaded files, unless the entry is still in the outbox or was marked as
-    // not retryable. In the latter case the message may have been sent after all, and would need the files.
+    // Delete the uploaded files only if the entry has really left the outbox. Keep the files of an entry that
+    // failed with `canRetry` false, because its message may have been sent after all.
     if (after || before?.canRetry === false) return;
     for (const { id } of before?.files ?? [])
       if (id !== undefined) deleteUnsentFile(this.#context.caller, id);

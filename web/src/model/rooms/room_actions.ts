@@ -17,8 +17,8 @@ const kChanges = {
 const rooms = RoomService.method;
 
 // Finds a room by its id, or else by its current or a former name. `allowMissing` makes the call succeed for
-// an unknown room. A #word in a message may be looked up here, and many name no room. Without the flag, the
-// browser would log each such lookup as an error.
+// an unknown room. The flag is needed because the #words in messages are looked up here, and many of them
+// name no room. The browser would otherwise log each failed lookup as an error.
 async function findRoom(reader: ClusterReader, name: string, roomId?: bigint): Promise<Outcome<Room>> {
   const found = await toOutcome(
     reader.read(rooms.getRoom, (stale) => ({

@@ -19,7 +19,8 @@ export interface BotProps extends AdminProps {
   readonly bot: Bot;
   readonly reload: () => void; // Reloads the list of bots.
   readonly showToken: (token: Secret) => void;
-  readonly hideTokens: (ids: readonly bigint[]) => void; // Removes a token that no longer works from the screen.
+  // Hides the secret on screen if it belongs to one of these tokens. Called when the tokens stop working.
+  readonly hideTokens: (ids: readonly bigint[]) => void;
 }
 
 // Like useAction, but then reloads the bots. It reloads even after a failure, as the outcome may be unknown.

@@ -87,7 +87,8 @@ export function ErrorNotice({ text }: { readonly text: string | undefined }) {
   );
 }
 
-// A line below a form that leads to an alternative.
+// A line below a form, with a button that offers an alternative, such as "Create an account". `before` is the
+// text in front of the button.
 export function FormLink({
   before,
   click,

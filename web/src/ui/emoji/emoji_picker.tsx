@@ -1,5 +1,5 @@
-// The emoji picker. Except on a touch device, the focus starts in the search field. The arrow keys lead from
-// there into the emoji.
+// The emoji picker. Except on a touch device, the focus starts in the search field. The Down key moves the
+// focus from there to the emoji, and the arrow keys then move it among them.
 import { useRef, useState } from 'preact/hooks';
 import { Dialog } from '../controls/dialog';
 import { isComposingInput } from '../controls/keyboard';

@@ -1,5 +1,5 @@
 // Computes the size of a picture in a message, so that its space can be reserved before it loads. The size is rounded
-// to whole pixels, so that every row of the message list has a whole height.
+// to whole pixels, so that no row of the message list has a fractional height.
 const kMaxWidth_px = 360;
 // The width limit for a "strip": a wide, low picture, such as a screenshot of a few lines of text, which
 // needs more width to be legible.

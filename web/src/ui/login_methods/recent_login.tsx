@@ -33,7 +33,8 @@ function LoginChoices({ logins, methods, interrupted, answer }: OwnLogins & Ques
     setProblem(notice);
   };
   if (pending) return <SecondStep pending={pending} done={() => answer(true)} restart={restart} />;
-  // While passwords are off, any admin might be the emergency admin.
+  // While passwords are off, offer the password field to every admin, because any of them might be the
+  // emergency admin.
   const mayUsePassword =
     methods.hasPassword && (!access.chat.value?.passwordsDisabled || access.admin.value !== undefined);
   return (

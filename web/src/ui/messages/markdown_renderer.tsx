@@ -17,7 +17,8 @@ import { WithRoomLinks } from './room_links';
 
 type Mentions = ShownMessage['mentions'];
 
-// Each described link costs a call to the cluster.
+// A "described" link shows the room, sender and first words of the message that it leads to. The number of
+// such links in one message is limited, because each can cost a call to the cluster.
 const kMostDescribedLinks = 3;
 
 interface RenderContext {

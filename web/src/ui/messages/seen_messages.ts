@@ -11,8 +11,9 @@ export function useSeen(
   messages: readonly ShownMessage[],
 ): void {
   const watcher = useRef<SeenWatcher | null>(null);
-  // A change of any of the next three values reports the visible messages again. That happens when marking as
-  // read is switched on, when the first load ends, and when the pause after a jump ends.
+  // When one of the next three values changes, the effects below report the visible messages again. That is
+  // needed when marking as read is switched on, when the first load ends, and when the pause after a jump
+  // ends.
   const isMarkReadOn = useView().app.settings.markRead.value;
   const isLoaded = timeline.loading.value !== 'first';
   const isPaused = timeline.isReadingPaused.value;

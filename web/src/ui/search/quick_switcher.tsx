@@ -279,7 +279,8 @@ export function QuickSwitcher() {
   const [text, setText] = useState('');
   // The key of the choice that the user selected with the arrows or the pointer.
   const [chosen, setChosen] = useState<string | null>(null);
-  // True once the user has pressed Enter. If there is no choice to open yet, it is opened when it appears.
+  // True once the user has pressed Enter. If no choice is selected yet, the switcher opens the first one that
+  // becomes selected.
   const [isEntered, setEntered] = useState(false);
   const id = useId();
   const pattern = text.trim().toLowerCase();

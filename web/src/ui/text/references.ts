@@ -19,9 +19,9 @@ const kUrl = `${kUrlStart.source}${kUrlChar}*(?:\\|(?!${kUrlChar}*@)${kUrlChar}*
 const kReference = new RegExp(`@[\\w.-]*|${kUrl}`, 'gu');
 const kAccentedLetter = /[\u00c0-\u024f]/u;
 
-// Whether the "@" at index `at` can start a mention. It cannot after an ASCII letter, a digit or one of "_.-",
-// where it is part of an email address, or after a slash, where it is part of a path. It can after an
-// ellipsis, and in a list of names such as "@ann/@bob".
+// Whether the "@" at index `at` can start a mention. After an ASCII letter, a digit, a slash or one of "_.-",
+// an "@" normally belongs to an email address or a path, and starts none. The two exceptions are an "@" after
+// an ellipsis, and a list of names such as "@ann/@bob" or "@ann-@bob".
 export function mayStartMention(text: string, at: number, previousMentionEnd: number): boolean {
   const before = text.charAt(at - 1);
   if (before === '/') return previousMentionEnd === at - 1;

@@ -46,7 +46,7 @@ const kWord = new RegExp(
     String.raw`(?=${kUnspaced})${kWordChar}\p{M}*`,
     String.raw`[a-z](?:\+\+|\+(?!${kSpacedChar})|#(?!(?!\d)${kSpacedChar}))`, // C++, A+, C#
     `${kSpacedChar}+`,
-    String.raw`\+\+`, // The caller keeps this match only if it directly follows a word.
+    String.raw`\+\+`, // searchWords() keeps this match only if it directly follows a word.
   ].join('|'),
   'gu',
 );
