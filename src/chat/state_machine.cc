@@ -32,8 +32,9 @@ namespace {
 constexpr std::size_t kWriterCacheRows = 100'000;
 // A checkpoint runs in the background only if it has more than this much to copy.
 constexpr std::uint64_t kMinBackgroundCheckpointBytes = 1024 * 1024;
-// Once SQLite's WAL is this many times larger than the checkpoint threshold, the apply thread pauses to
-// checkpoint and empty the WAL. This limits the WAL's size, unless a read outlasts kLongReaderWait_ms.
+// Once SQLite's WAL is this many times larger than the checkpoint threshold
+// (StateOptions::checkpoint_wal_size_bytes), the apply thread pauses to checkpoint and empty the WAL. This
+// limits the WAL's size, unless a read outlasts kLongReaderWait_ms.
 constexpr int kBlockingCheckpointFactor = 4;
 // Readers can keep a checkpoint from restarting SQLite's WAL. The checkpoint is then tried again once more
 // than (checkpoint threshold / kCheckpointRetryDivisor) bytes of the WAL remain to be copied.
@@ -283,9 +284,10 @@ struct StateMachine::State {
     return true;
   }
   // Whether the next checkpoint should run in the background. New commits arrive during a background
-  // checkpoint, but normally add fewer frames than it copies. The remainder thus shrinks with each round,
-  // until the apply thread can copy it quickly. If a round fails to halve the remainder, further rounds would
-  // not help, so the apply thread copies it now.
+  // checkpoint, but normally add fewer frames than it copies. The number of frames left to copy thus shrinks
+  // with each background checkpoint, until the apply thread can copy them quickly. `made_progress` says that
+  // a background checkpoint has just copied frames. If it failed to halve that number, another one would not
+  // help, so the apply thread copies the rest.
   [[nodiscard]] bool should_checkpoint_in_background(bool made_progress) const {
     const int remaining_frames = wal_frames - checkpointed_frames;
     return options.uses_background_checkpoints &&

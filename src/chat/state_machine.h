@@ -83,15 +83,16 @@ class StateMachine {
   // pause matters least. The pause is usually short, but can exceed a second if the WAL is very large.
   [[nodiscard]] StateResult<bool> checkpoint_if_due();
   // Whether a background checkpoint has finished. The caller should then promptly call commit() and
-  // checkpoint_if_due(), while little is left to checkpoint, so that SQLite's WAL can restart.
+  // checkpoint_if_due(). That copies the frames written in the meantime while they are still few, and lets
+  // SQLite restart its WAL.
   [[nodiscard]] bool is_background_checkpoint_done() const;
 
   // These two methods remove the remaining bytes of deleted rows from the state's files (docs/purging.md).
   // Call the first until it returns true, and then the second until it returns true.
   //
   // Clears the unallocated space in at most `max_pages` further pages of the state file. One pass after
-  // open() is enough, because checkpoints write only cleared pages. Requires StateOptions::disk to have an
-  // effect.
+  // open() is enough, because checkpoints write only cleared pages. Does nothing if StateOptions::disk is
+  // null.
   [[nodiscard]] StateResult<bool> clear_some_pages(std::uint32_t max_pages);
   // Checkpoints SQLite's WAL and discards its contents. Returns false if a reader or an uncommitted entry
   // prevents that for now.
@@ -148,8 +149,9 @@ class StateMachine {
   // timestamp, unless its log has a newer one.
   [[nodiscard]] Timestamp last_timestamp() const;
 
-  // These functions return the values from entry 1, even after that entry has been compacted. The first two
-  // return nullopt before the cluster is bootstrapped.
+  // These functions return the values from entry 1, even after that entry has been compacted. Only the
+  // cluster id can change later, through reassign_to_cluster(). The first two functions return nullopt before
+  // the cluster is bootstrapped.
   [[nodiscard]] std::optional<base::ClusterId> cluster_id() const;
   [[nodiscard]] std::optional<TokenKey> token_key() const;
   [[nodiscard]] std::string seed() const;

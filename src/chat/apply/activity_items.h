@@ -19,10 +19,11 @@ class ActivityItems {
   // dates from before the account last joined the room.
   [[nodiscard]] std::optional<ActivityRow> find(const MembershipKey& member, MessageId message,
                                                 bool is_thread);
-  // Gives the member an unread item in place of any existing item for the message or thread. If the account
-  // then has too many items, erases its oldest read item. If there is no read item, erases its oldest unread
-  // item in the same room, provided that it has more than `unread_items_kept_per_room` there. A busy room
-  // therefore never displaces another room's unread items.
+  // Gives the member an unread item in place of any existing item for the message or thread. If that adds an
+  // item and the account then has more than `max_activity_items`, erases the account's oldest read item. If
+  // there is no read item, erases the oldest unread item in the same room, provided that the account has more
+  // than `unread_items_kept_per_room` unread items there. A busy room therefore never displaces another
+  // room's unread items.
   void put_unread(const MembershipKey& member, MessageId message, ActivityKind kind, Position order);
   // Like put_unread(), but the item is read, so it never displaces an unread item.
   void put_read(const MembershipKey& member, MessageId message, ActivityKind kind, Position order);

@@ -122,7 +122,8 @@ SharedDetails CommandExecutor::insert_details(const SendMessage& command, const 
                               ? resolve_mentions(store_, addressees, *command.mentions, position_)
                               : resolve_mentions_in_body(store_, addressees, command.body);
   }
-  // If the quoted message has been deleted in the meantime, the reply is sent as an ordinary message.
+  // The message is sent without a quote if the quoted message has been erased, is in another conversation, or
+  // is hidden from the sender.
   const auto quoted = command.reply_to.is_none() ? std::nullopt : store_.messages.find(command.reply_to);
   const bool is_reply = quoted && quoted->location.conversation == location.conversation &&
                         can_see(store_, addressees.sender, quoted->location);

@@ -37,15 +37,16 @@ CommandResult CommandExecutor::apply(const LogInWithSso& command) {
     if (!account.is_none() && account != link.reset_account) {
       return refuse(Verdict::identity_taken);
     }
-    // A reset link replaces only the password, so it must not get around a second factor.
+    // A reset link stands in for the password only. Single sign-on asks for no second factor, so linking a
+    // new identity here would bypass the account's second factor.
     if (account.is_none() && !store_.factors.of_account(link.reset_account).empty()) {
       return refuse(Verdict::link_needs_login);
     }
     account = link.reset_account;
     store_.sso.link(account, issuer, command.subject);
     store_.access.erase_links_of(account);
-    // The old password may have been stolen. Only the emergency admin keeps it, to log in without the
-    // provider.
+    // Remove the account's password, because it may have been stolen. The emergency admin keeps its password,
+    // to be able to log in without the provider.
     if (account != store_.login_policy.get().emergency_admin) {
       store_.accounts.set_password(account, {}, "");
     }

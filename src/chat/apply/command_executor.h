@@ -157,8 +157,9 @@ class CommandExecutor {
   // Creates an account for an identity that has none, if the rules for registration allow that.
   [[nodiscard]] std::expected<AccountId, Verdict> register_with_sso(const LogInWithSso& command,
                                                                     const SsoProvider& provider);
-  // Gives or removes admin rights as the provider's claims say, subject to check_may_lose_admin_rights().
-  // Returns the audit action if the account changed.
+  // Gives or removes admin rights according to `is_admin`, the result of the provider's admin rule. Changes
+  // nothing if `is_admin` is nullopt, or if check_may_lose_admin_rights() refuses. Returns the audit action
+  // if the account changed.
   std::optional<AuditAction> follow_admin_rule(AccountId account, std::optional<bool> is_admin);
   // Returns the account that the command links or unlinks, if the caller may do that.
   [[nodiscard]] std::expected<AccountId, Verdict> account_to_link(const SetSsoIdentity& command,
@@ -202,9 +203,9 @@ class CommandExecutor {
   // Threads (chat/apply/apply_threads.cc).
   [[nodiscard]] CommandResult apply(const FollowThread& command);
   [[nodiscard]] CommandResult apply(const MarkThreadRead& command);
-  // Returns the first message of the thread that the command replies in, or nullopt unless the caller can see
-  // `command.thread` in this conversation. In a room, seeing a reply to it is enough. The caller must be in
-  // the conversation.
+  // Returns the first message of the thread that the command replies in. Returns nullopt if the message
+  // `command.thread` is not in this conversation, or is hidden from the caller. In a room, a thread's first
+  // message counts as visible if the caller can see any reply. The caller must be in the conversation.
   [[nodiscard]] std::optional<MessageRow> find_thread_for(const SendMessage& command,
                                                           ConversationId conversation);
   void add_to_thread(const MessageRow& first, const Addressees& reply);
@@ -245,8 +246,8 @@ class CommandExecutor {
   // Returns at most `limit` members who can own the room: owners first, then the others, each by time of
   // joining. Bots and, from format 4 on, disabled or deleted accounts are left out.
   [[nodiscard]] std::vector<RoomMembership> owner_candidates(RoomId room, std::size_t limit);
-  // Ensures that a room other than a group has an owner who is not disabled, by promoting the first of
-  // owner_candidates() if necessary. Returns the new owner, or none if nobody was promoted.
+  // Makes the first of owner_candidates() an owner, unless that member already is one. Does nothing for a
+  // group, or if there is no candidate. Returns the new owner, or none if nobody was promoted.
   AccountId ensure_owner(RoomId room);
 
   // Groups (chat/apply/apply_groups.cc).
@@ -285,8 +286,8 @@ class CommandExecutor {
   [[nodiscard]] std::expected<FileRow, Verdict> find_usable_file(FileId id, AccountId account);
   // Attaches the files to the message being sent. Returns the list of their names.
   [[nodiscard]] std::string attach_files(const std::vector<FileId>& ids, ConversationId conversation);
-  // Returns the time at which a file expires, provided that no further chunk arrives and nothing uses the
-  // file.
+  // Returns the cluster time at which a file expires, provided that no further chunk arrives and nothing uses
+  // the file.
   [[nodiscard]] std::int64_t upload_expiry_ms(std::uint64_t unstored_bytes) const;
 
   // Deleting files (chat/apply/apply_file_deletion.cc).
@@ -297,8 +298,8 @@ class CommandExecutor {
   // given, the current command records the first event itself.
   void delete_file(const FileRow& row, AccountId actor, const RequestKey* request);
   void remove_file_name(MessageId id, FileId file);
-  // Records the event that announces the file's deletion to the next message or picture that used the file.
-  // Returns true once all of them have an event.
+  // Records the event for the deleted file's next holder (a message, account or room that used the file), and
+  // advances the task's cursor. Returns true once all holders have been handled.
   [[nodiscard]] bool announce_deleted_file(Task& task, const base::RequestId& request_id);
 
   // Tasks (chat/apply/sweep_tasks.cc).
@@ -306,7 +307,7 @@ class CommandExecutor {
   // Queues the work that follows when an account is deleted, disabled or enabled again.
   void queue_account_tasks(AccountId account);
   void sweep_tasks(std::size_t& budget);
-  // These functions advance the task's cursor within the budget, and return whether the task is finished.
+  // The next four functions advance the task within the row budget, and return whether the task is finished.
   [[nodiscard]] bool advance_task(Task& task, std::size_t& budget);
   [[nodiscard]] bool ensure_owners(Task& task, std::size_t& budget);
   [[nodiscard]] bool delete_files(Task& task, std::size_t& budget);
@@ -372,8 +373,8 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const ImportMembers& command);
   [[nodiscard]] CommandResult apply(const UnlockAfterImport& command);
   [[nodiscard]] Verdict create_imported_account(const ImportAccount& command);
-  // Returns the conversation for a new import key: an unused one with the same name or accounts, or a new
-  // one.
+  // Returns the conversation for a new import key. If a conversation has the same name or accounts, returns
+  // that conversation, or `import_conflict` if can_be_taken_over() rejects it. Otherwise creates one.
   [[nodiscard]] std::expected<ConversationId, Verdict> create_or_take_over(const LockForImport& command);
 
   // Importing messages (chat/apply/apply_imported_messages.cc).

@@ -18,7 +18,8 @@ void update_addressees(Store& store, const FormatLimits& limits, const Addressee
                        const Addressees& after, Position position);
 
 // Carries out deferred changes until about `budget` rows are touched. Rooms take turns, so that the backlog
-// of one room does not hold up the others. Returns the members whose activity may have changed, in id order.
+// of one room does not hold up the others. Returns an event payload that lists, in id order, the members
+// whose activity items may have changed.
 [[nodiscard]] EventRecord::LateActivityPayload apply_deferred_changes(Store& store,
                                                                       const FormatLimits& limits,
                                                                       std::size_t budget);

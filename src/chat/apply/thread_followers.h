@@ -30,8 +30,9 @@ class ThreadFollowers {
   // updating the followers would exceed the item budget, queues a deferred change for them instead. Followers
   // for whom the thread is already unread need no update, so their rows are not read.
   void on_reply(const MembershipKey& sender, MessageId reply);
-  // Makes the thread unread for the follower and returns true, if the follower has not left the room and has
-  // an unread reply from someone else with an id above `after`.
+  // Makes the thread unread for the follower if another account has sent a reply whose id is above both
+  // `after` and the follower's read position. Returns false, and changes nothing, if there is no such reply
+  // or the follower has left the room.
   bool catch_up(const FollowerRow& follower, MessageId after);
   // Advances the follower's read position to the newest reply whose id is at most `up_to`. Marks the thread
   // as read for the follower if no unread reply from someone else remains. Returns whether anything changed.

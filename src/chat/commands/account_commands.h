@@ -42,7 +42,8 @@ struct CreateAccount {
 // Opens a session or, if the login needs a second factor, stores `session` as a login ticket. The service
 // verified the password before it proposed this command, and `checked_version` is the version of the
 // account's password at that time. The API has no request id for a login, so the node generates one for each
-// attempt. Without it, a command that enters the log twice could reopen a session that has ended in between.
+// attempt. Without a request id, a command that enters the log twice could reopen a session that has ended in
+// between.
 struct LogIn {
   static constexpr std::uint32_t kNumber = 2;
   static constexpr StateFormat kSinceFormat = StateFormat::first;

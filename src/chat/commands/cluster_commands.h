@@ -73,7 +73,8 @@ struct CompareStates {
 };
 
 // Raises the state to `format` and does nothing else. The leader proposes this command once all members
-// support the format, so that an upgraded chat gets the format's rules without any user's action.
+// support the format, so that an upgraded chat gets the format's rules without any user's action. The leader
+// does not propose it for a state in format 1.
 struct RaiseFormat {
   static constexpr std::uint32_t kNumber = 33;
   static constexpr StateFormat kSinceFormat = StateFormat::fourth;
@@ -92,7 +93,8 @@ struct RaiseFormat {
 
 // Stores a cluster record if its version is still `expected_version` (compare-and-set). The position of this
 // entry becomes the new version. A node proposes the same command again after a change of leader, and the
-// request key makes that repeat return the first result instead of a conflict with itself.
+// request key makes that repeat return the first result. Otherwise the repeat would fail, because the first
+// attempt has changed the version.
 struct WriteRecord {
   static constexpr std::uint32_t kNumber = 45;
   static constexpr StateFormat kSinceFormat = StateFormat::sixth;

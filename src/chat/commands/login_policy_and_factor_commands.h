@@ -137,9 +137,9 @@ struct SetRecoveryCodes {
 
 // Exchanges a login ticket for a session. The service has verified the authenticator app's code or the
 // passkey's signature, whereas the state machine checks a recovery code itself. The state machine refuses a
-// code that was used before. It also refuses a passkey whose signature count was above 0 and has not risen.
-// A wrong code from an authenticator app is proposed too, with neither a factor nor a recovery hash, so that
-// it is counted before the caller learns the result. A ticket from ApproveDeviceLogin needs no proof.
+// code that was used before. It also refuses a passkey whose signature count was above 0 and has not risen. A
+// wrong code from an authenticator app is proposed too, with neither a factor nor a recovery hash, so that it
+// is counted before the caller learns the result. A ticket from ApproveDeviceLogin needs no second factor.
 struct CompleteLogin {
   static constexpr std::uint32_t kNumber = 73;
   static constexpr StateFormat kSinceFormat = StateFormat::ninth;

@@ -140,7 +140,8 @@ struct OpenGroup {
   }
 };
 
-// Makes a room a default room, which every enabled account except bots joins, or an ordinary room again.
+// Makes a room a default room or, with `remove`, an ordinary room again. Every enabled account that is not a
+// bot joins a default room.
 struct SetDefaultRoom {
   static constexpr std::uint32_t kNumber = 43;
   static constexpr StateFormat kSinceFormat = StateFormat::fifth;

@@ -60,8 +60,9 @@ struct SetSsoProvider {
   bool operator==(const SetSsoProvider&) const = default;
 };
 
-// Opens a session for an identity whose ID token the service has verified. If the identity has no account,
-// the command creates one. With a password reset link in `link`, it uses that link's account instead.
+// Opens a session for an identity whose ID token the service has verified. If `link` is a password reset
+// link, the command links the identity to that link's account. Otherwise, if the identity has no account, the
+// command creates one, provided that the rules for registration allow that.
 struct LogInWithSso {
   static constexpr std::uint32_t kNumber = 76;
   static constexpr StateFormat kSinceFormat = StateFormat::ninth;
@@ -101,7 +102,8 @@ struct SetSsoIdentity {
   Origin origin;
   std::optional<AccountRef> target;  // If absent, the caller's own account.
   std::string subject;               // The identity's `sub` claim. Empty unlinks the account.
-  // If callers link their own account, the version of the provider's settings used to verify their ID token.
+  // The version of the provider's settings against which the ID token was verified. Used only if callers link
+  // their own account.
   Position provider_version;
 
   using Fields = FieldList<Field<1, &SetSsoIdentity::request>, Field<2, &SetSsoIdentity::principal>,

@@ -32,13 +32,13 @@ enum class Verdict : std::uint8_t {
   // The request id is so old that its stored result may have been deleted, so the outcome is unknown. This
   // verdict is final, because such an id is never accepted again.
   request_id_forgotten = 7,
-  // The time in the request id is more than 60 s in the future. This verdict leaves no stored result. If it
-  // did, deleting that result later would make all lower ids count as forgotten, and so every id up to that
-  // future time.
+  // The time in the request id is more than 60 s in the future. This verdict leaves no stored result, because
+  // deleting a stored result makes all lower request ids count as forgotten. Here that would include every id
+  // up to that future time.
   request_id_ahead = 8,
   // An earlier attempt of this CreateAccount created `account` at `position`, but its session has a different
-  // token, so this attempt's token is not valid. The node must verify the password and then open a session
-  // with LogIn, or else return to_error() (rule 5).
+  // token, so this attempt's token is not valid. The node must verify the password. If the password is
+  // correct, the node opens a session with LogIn, and otherwise it returns to_error() (rule 5).
   created_by_earlier_attempt = 9,
   // The login rate limit was reached. This verdict does not reveal whether the password was correct, and
   // leaves no stored result.
@@ -159,8 +159,8 @@ struct CommandResult {
   bool operator==(const CommandResult&) const = default;
 };
 
-// Whether every retry with the same request id gets the same verdict. A verdict that is not final applies
-// only to this attempt (rule 6).
+// Whether a retry with the same request id gets the same verdict, until the id is forgotten. A verdict that
+// is not final applies only to this attempt (rule 6).
 [[nodiscard]] bool is_final(Verdict verdict);
 
 // Converts a refusal to an API error. The error includes the position if the verdict is final.

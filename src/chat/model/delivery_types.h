@@ -51,9 +51,9 @@ struct Notice {
 [[nodiscard]] bool have_same_subject(const Notice& a, const Notice& b);
 // Returns a notice that covers both `a` and `b`, which must have the same subject.
 [[nodiscard]] Notice merged(const Notice& a, const Notice& b);
-// Returns the part of `notice` that follows `position`, which must be below `notice.last`. A notice does not
-// list all its messages, so the result's `first` and `first_unix_ms` may be too low, and its `count` too
-// high.
+// Returns a notice for those messages of `notice` that come after `position`. `position` must be below
+// `notice.last`. A notice does not list all its messages, so the result's `first` and `first_unix_ms` may be
+// too low, and its `count` too high.
 [[nodiscard]] Notice part_after(const Notice& notice, Position position);
 
 // A notice for one hook or, if `hook` is none, for all subscriptions of `account`.
@@ -71,8 +71,8 @@ struct ScanLimits {
   // Counts the (message, account) and (message, hook) pairs for which a scan tests whether the message is
   // due. A scan checks this limit only between messages, so its last message can exceed it.
   std::size_t max_pairs = 50'000;
-  // The longest time between two sends of one scan, not counting imported messages. A notice expires as a
-  // whole, so its messages must be of similar age.
+  // The longest time between the earliest and the latest send of one scan, not counting imported messages. A
+  // notice expires as a whole, so its messages must be of similar age.
   std::int64_t max_time_span_ms = 3'600'000;
   bool operator==(const ScanLimits&) const = default;
 };

@@ -16,8 +16,8 @@ inline constexpr std::int64_t kSessionRenewalInterval_ms = 24LL * 3600 * 1000;
 
 // The login rate limit (docs/people.md). A failed login counts for kFailedLoginLifetime_ms, and further
 // attempts are refused while one of the limits below is reached. A "network" is an IPv4 address or an IPv6
-// /64 prefix. Only the first limit applies to a known address of the account, so that an attacker at another
-// address cannot lock the owner out.
+// /64 prefix. For a known address of the account, only kMaxFailedLoginsPerNetworkAndName applies, so that an
+// attacker at another address cannot lock the owner out.
 inline constexpr std::int64_t kFailedLoginLifetime_ms = 15LL * 60 * 1000;
 inline constexpr std::size_t kMaxFailedLoginsPerNetworkAndName = 10;
 inline constexpr std::size_t kMaxFailedLoginsPerNetwork = 50;
@@ -34,8 +34,8 @@ inline constexpr std::int64_t kStalledUploadLifetime_ms = 15LL * 60 * 1000;
 // Other members cannot add a person to a room once the person is in this many rooms. The rest of
 // base::kMaxRoomsPerAccount is reserved for rooms that the person joins, or is added to by an admin.
 inline constexpr std::size_t kMaxRoomsWhenAdded = 900;
-// The most rooms that one member can have added a person to, counting only those that the person has not yet
-// read or muted.
+// The most rooms to which one account may add the same person. A room stops counting once that person has
+// read, muted or left it. Admins are exempt.
 inline constexpr std::size_t kMaxPendingAdditions = 200;
 // The most pins in one conversation, including pins on messages that some members cannot see. In contrast,
 // base::kMaxPins counts only the pins on messages that the pinning account can see.
@@ -75,17 +75,18 @@ struct FormatLimits {
   std::uint64_t max_replay_positions = 1'000'000;
   // The most entries that are kept in each category of the audit log.
   std::int64_t max_audit_entries = 100'000;
-  // Beyond this number of items, a new item of an account replaces one of its older items, if any of them may
-  // be erased.
+  // Once an account has this many activity items, each new item displaces an existing one. The account can
+  // exceed the limit if ActivityItems::put_unread() finds no item that it may erase.
   std::size_t max_activity_items = 2'000;
   // When an account exceeds max_activity_items, this many of its newest unread items in each room are never
   // erased to make space.
   std::size_t unread_items_kept_per_room = 200;
-  // In a room with more members than this, a message with @all does not change the members' activity items
-  // itself. Later Sweep commands create and remove them.
+  // In a room with more members than this, the activity items for @all are always a deferred change: later
+  // Sweep commands create and remove them.
   std::size_t max_members_notified_at_once = 300;
   // The item budget: how many activity items the commands of all clients may change in each second of cluster
-  // time. Further changes are deferred, and Sweep commands apply them.
+  // time. Only the items that a send, edit or retraction affects count. Changes beyond the budget are
+  // deferred, and Sweep commands apply them.
   std::size_t item_budget_per_second = 3'000;
   // A change of at most this many items does not count against the item budget, so that ordinary mentions
   // take effect at once even when the budget is used up.

@@ -26,8 +26,8 @@ enum class ImportKeyKind : std::uint8_t {
 // The set of keys within which an import key is unique.
 struct ImportScope {
   ImportKeyKind kind{};
-  // One source conversation can be imported into several conversations. For a message's key, this is the
-  // first of them. For a member's key, it is the room. For other keys, it is none.
+  // One source conversation can be imported into several conversations. For a message's key, this field is
+  // the first of those conversations. For a member's key, it is the room. For other keys, it is none.
   ConversationId conversation;
   bool operator==(const ImportScope&) const = default;
 };
@@ -58,8 +58,8 @@ struct ImportTarget {
   ConversationId id;
   bool is_public = false;
   bool hides_past = false;
-  // True if the conversation has a message that was not imported, or is a private room that everyone has
-  // left.
+  // True if the conversation has a message that was not imported, or is a private room or group that all
+  // members have left.
   bool is_in_use = false;
   std::int64_t newest_message_unix_ms = 0;
   // The position at which an import last locked or unlocked the conversation. None if no import ever did.

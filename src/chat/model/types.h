@@ -20,7 +20,8 @@ using base::Position;
 
 // The position of the entry that created the account. An id is never reused.
 using AccountId = base::StrongId<struct AccountIdTag>;
-// The position of a direct conversation's first message, or of the entry with which an import created it.
+// For a direct conversation, the position of its first message, or of the import command that created the
+// conversation.
 using ConversationId = base::StrongId<struct ConversationIdTag>;
 // A room is a kind of conversation. Its id is the position of the entry that created the room.
 using RoomId = ConversationId;
@@ -28,8 +29,8 @@ using RoomId = ConversationId;
 using MessageId = base::StrongId<struct MessageIdTag>;
 // The position of the entry that began the file's upload.
 using FileId = base::StrongId<struct FileIdTag>;
-// Is 1 for an account's first password, and increases with each change. It is none for an account without a
-// password, such as a bot.
+// The version is none while an account has no password, as for a bot. It becomes 1 when such an account gets
+// a password, and increases with each change of the password.
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
 
 // Determines which tables a state has and which rules commands follow (docs/state-machine.md).
@@ -159,7 +160,9 @@ struct Message {
   std::string body;
   std::int64_t sent_at_unix_ms = 0;
   bool read = false;
-  std::string request_id;  // In text form. Empty unless the viewer is the message's author.
+  // In text form. Only the message's author may see it: a query leaves it empty for other viewers, but an
+  // event's message is not filtered yet (see MessageSent). Empty for an imported message.
+  std::string request_id;
   SharedDetails details;
   bool is_from_bot = false;  // Whether the sender is a bot. That includes all messages from hooks.
   bool operator==(const Message&) const = default;

@@ -2,8 +2,8 @@
 //
 // All queries between begin() and end() see the same read snapshot, so a caller's token is checked against
 // the same state as the data that it reads (rule 4). Only one thread may use a Reader at a time. A snapshot
-// keeps SQLite from restarting its WAL, so it must be brief. A page of a search, the longest query, gets 2
-// seconds.
+// keeps SQLite from restarting its WAL, so it must be brief. The longest query is a search, which has a time
+// limit of 2 seconds for each page.
 #pragma once
 
 #include <cstdint>
@@ -175,7 +175,7 @@ class Reader {
   [[nodiscard]] base::Result<std::vector<AccountId>> conversation_members(AccountId caller,
                                                                           ConversationId id);
   // Looks up a room by `id` or, if `id` is none, by `key`, the folded form of its name. A none `caller` is
-  // the operator, who can look up any room.
+  // the operator, who can look up any room that is not deleted.
   [[nodiscard]] base::Result<RoomView> room(AccountId caller, RoomId id, const std::string& key,
                                             const RoomOptions& options = {});
   // For a bot, lists only the rooms of which it is a member, whatever `joined_only` says.
@@ -234,9 +234,9 @@ class Reader {
   [[nodiscard]] base::Result<Link> link(const LinkHash& hash);
   [[nodiscard]] base::Result<std::vector<SessionView>> sessions(AccountId account);
   [[nodiscard]] base::Result<Page<AuditEntry>> audit_log(bool admins_only, const PageRequest& page);
-  // Predicts whether the registration setting, the login policy and the command's link would allow `command`,
-  // so that no password is hashed for a command that would be refused. `command` must be CreateAccount or
-  // ResetPassword.
+  // Predicts whether `command` will be refused, so that the service need not hash a password for it.
+  // `command` must be CreateAccount or ResetPassword. For CreateAccount, checks the login policy, the
+  // registration setting and the invitation. For ResetPassword, checks only the link.
   [[nodiscard]] base::Result<Verdict> precheck_access(const Command& command);
   [[nodiscard]] base::Result<LoginLimitStatus> failed_login_budget(LoginNameKey name, AccountId account,
                                                                    const Origin& from);
@@ -290,8 +290,9 @@ class Reader {
   [[nodiscard]] base::Result<std::optional<DueCall>> due_call(HookId id, MessageId message);
 
   // Returns the stored result for the command's request id, rebuilt for this command, if the result belongs
-  // to the command's account or session. The service calls this when a write's session has ended, and before
-  // it checks a write's password, in the same read snapshot. A retry thus gets its first result (rule 5).
+  // to the command's account or session. The service calls this before it refuses a write itself, for example
+  // because the session has ended, and before it verifies a write's password. A retry thus gets its first
+  // result (rule 5).
   [[nodiscard]] base::Result<std::optional<CommandResult>> stored_result(const Command& command);
 
   // Returns the events of all accounts after `after`, up to `until` or the end of the snapshot, so that one

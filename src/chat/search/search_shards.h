@@ -10,9 +10,9 @@
 //
 // Each shard except the last gets a TermFilter of its words and tags when it is full or has been purged, so
 // that a search can skip the shard without an FTS5 query. Adding any terms to the shard invalidates the
-// filter. A search cannot skip a shard without a valid filter, such as the last shard, or one with a
-// replacement that awaits a purge. Filters are stored in the file, and a filter stays in memory once a search
-// has needed it.
+// filter. A search must query every shard that has no valid filter, such as the last shard, or a shard in
+// which a message was replaced since its last purge. Filters are stored in the file, and a filter stays in
+// memory once a search has needed it.
 //
 // The caller owns the transaction, and must discard this object after a rollback.
 #pragma once
@@ -50,7 +50,8 @@ class SearchShards {
   // Replaces the index's entry that has the same id. Until the next purge, the message also matches its old
   // terms. Returns false if nothing was written. An unchanged entry never makes a clean shard dirty.
   bool replace(const SearchEntry& entry);
-  // Marks the message for removal by the next purge. Its shard becomes dirty only if it has the message.
+  // Marks the message for removal by the next purge. A clean shard stays clean if it does not contain the
+  // message.
   void erase(MessageId id);
   [[nodiscard]] bool has_term(MessageId id, const std::string& term);
   // Returns the ids of up to `max_count` indexed messages that are older than `below`, newest first.
@@ -66,8 +67,9 @@ class SearchShards {
   // Returns the first message id of the first dirty shard that starts after `after`, or nullopt if none does.
   // A shard is dirty if it may still hold the words of deleted messages, and so needs a purge.
   [[nodiscard]] std::optional<MessageId> next_dirty(MessageId after) const;
-  // Purges the shard that starts at `first`, by rewriting it and any filter that it has. Returns the highest
-  // message id that remains in the shard. If no message remains, deletes the shard and returns `first`.
+  // Purges the shard that starts at `first`, by rewriting it and any filter that it has. A shard that has
+  // grown too large is split. Returns the highest id of the messages that were kept. If no message remains,
+  // deletes the shard and returns `first`.
   MessageId purge(MessageId first);
   // Whether add_missing_filter() has work left. Shards lack filters if an older Parley release wrote them.
   [[nodiscard]] bool lacks_filters() const { return !awaiting_filter_.empty(); }

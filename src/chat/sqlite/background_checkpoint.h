@@ -10,8 +10,8 @@
 namespace parley::chat {
 
 struct CheckpointResult {
-  // How many frames of SQLite's WAL are now in the database file. They are durable, because a checkpoint
-  // first syncs the WAL. SQLite syncs the database file only if no frames remain to be copied.
+  // How many frames of SQLite's WAL are now in the database file. SQLite syncs that file only if no frames
+  // remain to be copied. The frames are durable either way, because a checkpoint first syncs the WAL.
   int frames = 0;
   std::optional<SqliteFailure> failure;
 };

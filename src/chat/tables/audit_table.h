@@ -17,13 +17,14 @@ class AuditTable {
   // Appends the entry. If the entry's category then has more than `max_entries` entries, deletes that
   // category's oldest entry.
   void append(const AuditEntry& entry, std::int64_t max_entries);
-  // Returns up to `limit` entries before `position`, newest first.
+  // Returns up to `limit` entries before `position`, newest first. With `admins_only`, returns only the
+  // entries in the category for admin actions.
   [[nodiscard]] std::vector<AuditEntry> before(Position position, bool admins_only, std::size_t limit);
   // Returns the accounts to which `action` was done at a position in (after, until].
   [[nodiscard]] std::vector<AccountId> subjects_between(AuditAction action, Position after, Position until);
-  // Examines the `limit` entries after `after`, and clears the address and device in those whose actor is the
-  // account, and in those about the account that have no actor, such as failed logins. Returns the last
-  // position examined, or none at the end of the audit log.
+  // Clears the address and the device in the account's entries among the `limit` entries after `after`. An
+  // entry is the account's if the account is its actor, or is the subject of an entry without an actor, such
+  // as a failed login. Returns the last position examined, or none at the end of the audit log.
   [[nodiscard]] Position erase_origins(AccountId account, Position after, std::size_t limit);
 
  private:

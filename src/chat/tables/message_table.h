@@ -44,8 +44,8 @@ struct MessageSender {
   AccountId sender;
 };
 
-// New messages are buffered in memory and inserted in batches. Every operation that could see them
-// flushes the buffer first.
+// New messages are buffered in memory and inserted in batches. Each method of this class flushes the buffer
+// before it runs a statement that could match a buffered message.
 class MessageTable {
  public:
   MessageTable(SQLite::Database& db, RowHashHints& hints);

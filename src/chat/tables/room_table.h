@@ -1,6 +1,8 @@
 // RoomTable holds the rooms and their memberships.
 //
-// The tables exist from state format 2 on. Private to chat, and used only on the thread that owns the Store.
+// The main tables exist from state format 2 on, the one for additions from format 4 on, and those for default
+// rooms, groups and former names from format 5 on. Private to chat, and used only on the thread that owns the
+// Store.
 #pragma once
 
 #include <memory>
@@ -31,16 +33,17 @@ class RoomTable {
   [[nodiscard]] RoomMemberList member_list(RoomId id);
   // Returns the room whose normalized name is `key`, or none if there is no such room.
   [[nodiscard]] RoomId find_by_key(const std::string& key);
-  // Whether the room has given up its name, because it is private and its last member has left, or because it
-  // was deleted.
+  // Whether the room's key (its normalized name) is cleared, so that no lookup by name finds the room. That
+  // happens when a room is deleted, and when the last member leaves a private room or a group.
   [[nodiscard]] bool is_abandoned(RoomId room);
   // Returns the key under which a group is stored. The key starts with a tab, which no room name can contain,
   // so a name conflict with a room cannot reveal that the group exists. Several groups may have the same key.
   [[nodiscard]] static std::string group_key(const std::string& name_key) { return "\t" + name_key; }
   // Returns the newest of the member's groups whose normalized name is `key`, or none.
   [[nodiscard]] RoomId find_group_by_key(const std::string& key, AccountId member);
-  // Returns the account's own group with this key or, if there is none, the room with this key. Groups take
-  // precedence, so that nobody can divert a group's messages by creating a room with the same name.
+  // Returns a group with this key of which `account` is a member or, if there is none, the room with this
+  // key. Groups take precedence, so that nobody can divert a group's messages by creating a room with the
+  // same name.
   [[nodiscard]] RoomId find_by_key_for(const std::string& key, AccountId account);
   // Returns, in id order, the open rooms and the private rooms of which `account` is a member.
   [[nodiscard]] std::vector<RoomId> visible_to(AccountId account, RoomId after, std::size_t limit);
@@ -74,9 +77,8 @@ class RoomTable {
   [[nodiscard]] std::vector<RoomMembership> memberships_behind(RoomId room, MessageId message,
                                                                std::size_t limit);
 
-  // An addition records that another member put `account` into a room. Additions are counted to limit how
-  // many rooms one member can add an account to. The record is kept until the account reads, mutes or leaves
-  // that room.
+  // An addition records that another member put `account` into a room. Additions are counted to enforce
+  // kMaxPendingAdditions. The record is kept until the account reads, mutes or leaves that room.
   void insert_addition(AccountId account, RoomId room, AccountId added_by);
   void erase_addition(AccountId account, RoomId room);
   [[nodiscard]] std::size_t count_additions(AccountId account, AccountId added_by);

@@ -320,8 +320,8 @@ void StoredResultTable::erase(const Key& key) {
 }
 
 // Returns the keys of the `limit` stored results with the lowest request ids. It flushes the buffered rows to
-// SQLite only if one of them could be among those. A full table deletes an old result for each new one, and
-// flushing each time would defeat the batching.
+// SQLite only if one of them could be among those. Once the table is full, each new result causes a call that
+// finds an old result to delete, and a flush in each of those calls would defeat the batching.
 std::vector<StoredResultTable::Key> StoredResultTable::lowest(std::size_t limit) {
   std::vector<Key> keys = lowest_written(limit);
   if (lowest_pending_ && limit > 0 && (keys.size() < limit || keys.back().id >= *lowest_pending_)) {

@@ -64,15 +64,14 @@ class StoredResultTable {
   void clear_cache();
 
   [[nodiscard]] std::optional<StoredResult> find(const base::RequestId& id, ResultOwner owner);
-  // Like find(), but also accepts a result that was stored for the same session, which `session` identifies
-  // by the first half of its hash. This finds the result for a caller whose session has ended, and whose
-  // account is therefore unknown.
+  // Like find(), but also accepts a result of another owner that was stored with the same `session`. This
+  // finds the result for a caller whose session has ended, and whose account is therefore unknown.
   [[nodiscard]] std::optional<StoredResult> find_by_owner_or_session(const base::RequestId& id,
                                                                      ResultOwner owner,
                                                                      const SessionPrefix& session);
   void insert(const base::RequestId& id, StoredResult row);
-  // Erases a row from SQLite. `key` must come from lowest(limit), because that function first writes any
-  // buffered rows that it returns.
+  // Erases a row from SQLite, but not from the insert buffer. `key` must therefore come from lowest(limit),
+  // which returns only rows that are in SQLite.
   void erase(const Key& key);
   // Returns the `limit` keys with the lowest request ids, in ascending order.
   [[nodiscard]] std::vector<Key> lowest(std::size_t limit);
@@ -91,7 +90,8 @@ class StoredResultTable {
     }
   };
 
-  // Upper bounds on the request ids already written to SQLite. find() skips its query for any higher id.
+  // Upper bounds on the request ids already written to SQLite, above which find() needs no query. `all`
+  // bounds all written ids. `not_recent` bounds those that `recent_id_suffixes_` does not cover.
   struct WrittenBounds {
     base::RequestId all;
     base::RequestId not_recent;  // The value of `all` when `recent_id_suffixes_` was last cleared.

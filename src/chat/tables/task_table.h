@@ -77,8 +77,8 @@ class TaskTable {
     const auto task = first();
     return task && task->kind >= kFirstUrgentTask && task->kind <= kLastUrgentTask;
   }
-  // Whether any queued task is of a kind that is used for an erasure, a retention pass, or the deletion of a
-  // room or of sent files. That task need not be the next one.
+  // Whether a task is queued for an erasure, a retention pass, or the deletion of a room or of sent files.
+  // Only the tasks' kinds are checked, so `rename_groups` for a renamed account counts too.
   [[nodiscard]] bool is_erasing();
   // Whether any task of the account's erasure remains.
   [[nodiscard]] bool has_erasure_of(AccountId account);

@@ -28,22 +28,21 @@ namespace parley::chat {
 [[nodiscard]] std::vector<Lane> visible_lanes(Store& store, AccountId account,
                                               const DirectConversationRow& row,
                                               ThreadReplies replies = ThreadReplies::included);
-// Returns the account's membership in the room, or the verdict for a non-member. A private room appears not
-// to exist (no_such_room), while an open room gives not_in_room. To a bot, an open room appears not to
-// exist either.
+// Returns the account's membership in the room. For a non-member, returns not_in_room if the room is open and
+// the account is not a bot. Otherwise returns no_such_room, so that the room appears not to exist.
 [[nodiscard]] std::expected<RoomMembership, Verdict> require_membership(Store& store, RoomId room,
                                                                         AccountId account);
 // Whether the room does not exist, or appears not to exist to `account` (see require_membership()).
 [[nodiscard]] bool is_room_hidden_from(Store& store, RoomId room, AccountId account);
-// Whether the member is an owner of the room, or has the same rights. An admin who is a member has them,
-// except in a group.
+// Whether the member has the rights of a room's owner: the member is an owner, or is an admin and the room is
+// not a group.
 [[nodiscard]] bool has_owner_rights(Store& store, const RoomMembership& membership);
 
 // Returns the message as `viewer` sees it. The request id is included only if `viewer` is the author. Pass
 // none as `viewer` to get the unfiltered message for an event.
 //
-// Readers cache the result. If it comes to depend on another table, update ChangeRecorder. If it comes to
-// depend on `viewer` in another way, update EncodedMessageCache.
+// Readers cache the result. If you make the result depend on another table, update ChangeRecorder. If you
+// make it depend on `viewer` in a new way, update EncodedMessageCache.
 [[nodiscard]] Message to_message(Store& store, MessageRow row, AccountId viewer);
 // Like to_message(), but saves a query by omitting the MessageDetails (quote, reactions, files and so on).
 [[nodiscard]] Message to_message_without_details(Store& store, MessageRow row, AccountId viewer);
@@ -61,7 +60,7 @@ void set_mentions(MessageDetails& details, const StoredMentions& mentions);
 // see it. Returns false only for a direct message that no account can see.
 [[nodiscard]] bool set_event_audience(Event& event, Store& store, const MessageLocation& location);
 // Converts a stored event record to one or more events. No account is in the audience of more than one of
-// them. If `only` is set, events that are not for that account may be omitted.
+// them. If `only` is not none, the caller needs only that account's events, and other events may be omitted.
 [[nodiscard]] std::vector<SharedEvent> expand_event(const EventRecord& record, Store& store,
                                                     AccountId only = {});
 

@@ -18,7 +18,8 @@ class ErasureTasks {
   ErasureTasks(Store& store, const FormatLimits& limits, Position position, std::size_t& budget)
       : store_(store), limits_(limits), position_(position), budget_(budget) {}
 
-  // Advances the task until the budget is used up or an event is due. Returns whether the task is finished.
+  // Advances the task until the row budget is used up or the task has produced an event. Returns whether the
+  // task is finished.
   [[nodiscard]] bool advance(Task& task);
   // Returns the event that the caller must record, if any.
   [[nodiscard]] std::optional<EventRecord> take_event() { return std::move(event_); }

@@ -181,7 +181,8 @@ void MessageEraser::erase_details(MessageId id) {
 }
 
 void MessageEraser::note_change(MessageId id, std::uint32_t erased_replies) {
-  // Pays in advance for finish(), which reads some replies, and writes the details, the summary and a task.
+  // Charges the row budget in advance for finish(), which reads some replies, and writes the message's
+  // details, the thread's summary and a task.
   constexpr std::size_t kRowsPerChangedMessage = 6;
   if (!changed_.contains(id)) {
     charge(kRowsPerChangedMessage);

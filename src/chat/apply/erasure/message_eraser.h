@@ -1,4 +1,5 @@
-// MessageEraser erases selected messages of one conversation, with all rows that depend on them.
+// MessageEraser erases selected messages of one conversation, with all rows that depend on them. If a
+// selected message starts a thread that has replies which are not selected, the message is retracted instead.
 //
 // A message can have thousands of dependent rows. They are deleted first, over several commands if necessary,
 // and the message's own row goes last. The eraser thus leaves no dependent row without its message, and the

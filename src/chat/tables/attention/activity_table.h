@@ -36,9 +36,9 @@ class ActivityTable {
   [[nodiscard]] std::optional<ActivityRow> find(AccountId account, MessageId message, bool is_thread);
   // Returns the items of all accounts for one message or thread, in order of account id.
   [[nodiscard]] std::vector<ActivityRow> of_message(MessageId message, bool is_thread, std::size_t limit);
-  // Returns the account that has an item because the message quotes it, or none.
+  // Returns the account that has an item because `message` quotes one of the account's messages, or none.
   [[nodiscard]] AccountId quoted_by(MessageId message);
-  // Returns the items that sort before (`order`, `is_thread`), newest first.
+  // Returns the account's items whose pair (order, is_thread) is below the given pair, newest first.
   [[nodiscard]] std::vector<ActivityRow> before(AccountId account, Position order, bool is_thread,
                                                 bool unread_only, std::size_t limit);
   [[nodiscard]] std::optional<ActivityRow> oldest_read(AccountId account);

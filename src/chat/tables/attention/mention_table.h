@@ -1,6 +1,7 @@
-// MentionTable holds the rows from which a member's unread mentions in a room are counted. Mentions in
-// thread-only replies are in a separate SQL table, so that a count which leaves out those replies does not
-// have to read and skip their rows. Private to chat, and used only on the thread that owns the Store.
+// MentionTable holds the rows from which a member's unread mentions in a room are counted. From state format
+// 5 on, a quote of the member's message counts as a mention too. Mentions in thread-only replies are in a
+// separate SQL table, so that a count which leaves out those replies does not have to read and skip their
+// rows. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <cstdint>
@@ -40,8 +41,9 @@ class MentionTable {
   void insert(const MessageLocation& message, AccountId account, AccountId sender);
   // Returns the number of rows deleted.
   std::size_t erase(const MessageLocation& message, AccountId account);
-  // Returns an account that has a row for the message and is not in `known`, or none. The tables have no
-  // index on the message, so this takes up to two index seeks for each account that has mentions in the room.
+  // Returns an account that has a mention row for the message and is not in `known`, or none. The tables have
+  // no index on the message, so this takes up to two index seeks for each account that has mentions in the
+  // room.
   [[nodiscard]] AccountId find_other(const MessageLocation& message, const std::vector<AccountId>& known);
   // Counts the member's unread mentions by other accounts in one lane, up to base::kMaxUnreadCounted.
   [[nodiscard]] std::uint32_t count_unread(const RoomMembership& membership, Lane lane);

@@ -148,7 +148,8 @@ void ThreadTable::update_follower(const FollowerRow& row) {
 }
 
 void ThreadTable::erase_reply(MessageId thread, MessageId reply) {
-  // If the reply starts a run of replies from one sender, the next reply must take over that role.
+  // `starts_run` marks the first of consecutive replies from one sender. If this reply has the mark, move it
+  // to the next reply.
   sql_.execute(
       "UPDATE thread_reply SET starts_run = 1 WHERE message = (SELECT min(message) FROM thread_reply WHERE "
       "thread = ?1 AND message > ?2) AND (SELECT starts_run FROM thread_reply WHERE message = ?2)",

@@ -59,7 +59,8 @@ class ThreadTable {
 
   // Returns an empty summary if the thread has no row. Existing rows are cached.
   [[nodiscard]] ThreadRow find(MessageId thread);
-  // Whether a member who sees the messages after `visible_after` sees the first message or any reply.
+  // Whether the thread's first message or any of its replies has an id above `visible_after`, which is the
+  // field of that name in a room membership.
   [[nodiscard]] bool is_visible(MessageId thread, MessageId visible_after) {
     return thread > visible_after || find(thread).last_reply > visible_after;
   }
@@ -77,7 +78,8 @@ class ThreadTable {
   void erase_reply(MessageId thread, MessageId reply);
   // Updates the thread's reply count, last reply and participants after `erased_count` replies were erased.
   void summarize_after_erasure(MessageId thread, std::uint32_t erased_count);
-  // Returns the replies that follow `from` in the requested order.
+  // Returns up to `limit` replies: those below `from` in descending order if `newest_first` is set, and
+  // otherwise those above `from` in ascending order.
   [[nodiscard]] std::vector<MessageId> replies(MessageId thread, MessageId from, bool newest_first,
                                                std::size_t limit);
   [[nodiscard]] std::vector<ReplyRow> replies_after(MessageId thread, MessageId after, std::size_t limit);
@@ -91,7 +93,8 @@ class ThreadTable {
   // fields: `is_following` is false if the account has unfollowed, and `joined_at` differs from that of the
   // current room membership if the account has left the room since.
   [[nodiscard]] std::optional<FollowerRow> find_follower(MessageId thread, AccountId account);
-  // Returns the rows after the account `after` in id order, including those of accounts that have unfollowed.
+  // Returns, in order of account id, the thread's follower rows for the accounts above `after`. Includes the
+  // rows of accounts that have unfollowed.
   [[nodiscard]] std::vector<FollowerRow> followers(MessageId thread, AccountId after, std::size_t limit);
   // Returns the followers who have read the thread, meaning that they have no unread item for it. The result
   // is in id order, and starts after the account `after`.

@@ -1,6 +1,6 @@
 // ErasureTable records which accounts are erased and which rooms are deleted, and how far the erasure of
-// messages has come. It also holds the SQL with which the erasure finds and deletes rows of other tables,
-// where that affects none of those tables' caches.
+// messages has come. It also holds SQL with which an erasure finds rows of other tables, and deletes those
+// rows that no table class caches.
 //
 // The tables exist from state format 9 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
@@ -59,8 +59,8 @@ class ErasureTable {
 
   // The next two functions do not see messages that are still in the insert buffer.
   //
-  // Returns the start of the first lane with messages, from the given lane on. It may be in a later
-  // conversation.
+  // Returns a cursor at the start of the first lane that has messages, beginning with `lane` of
+  // `conversation`. The lane that is found may belong to a later conversation.
   [[nodiscard]] std::optional<ErasureCursor> first_lane_from(ConversationId conversation, Lane lane);
   [[nodiscard]] std::vector<ErasureCandidate> candidates_after(const ErasureCursor& cursor,
                                                                AccountId reacting, std::size_t limit);

@@ -14,7 +14,8 @@
 
 namespace parley::chat {
 
-// A message has expired if it is below either of these bounds. By default no message is.
+// A message has expired if it was sent before `unix_ms`, or if its id is below `id`. With the default values,
+// no message has expired.
 struct ExpiryBounds {
   std::int64_t unix_ms = INT64_MIN;
   MessageId id;  // Lets a message expire even if a wrong clock dated it in the future.
@@ -25,7 +26,8 @@ class RetentionTable {
   RetentionTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::ninth) {}
   void clear_cache() { clock_.reset(); }
 
-  // In the next three functions, the id none stands for the chat, and 0 days mean forever.
+  // In the next three functions, none as the room or conversation stands for the whole chat, and a period of
+  // 0 days means forever.
   [[nodiscard]] std::optional<std::uint32_t> own_days(RoomId room);
   // Returns the conversation's own period, or else the chat's.
   [[nodiscard]] std::uint32_t days_for(ConversationId conversation);

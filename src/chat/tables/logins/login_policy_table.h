@@ -17,8 +17,8 @@ namespace parley::chat {
 
 struct SessionDeadline {
   std::int64_t at_ms = 0;  // In cluster time.
-  // If false, the session belongs to a new account, and the deadline applies until the account adds a
-  // required second factor.
+  // True if the session comes from single sign-on. Otherwise the session belongs to a new account that must
+  // add a second factor, and adding one removes the deadline.
   bool is_from_sso = false;
 };
 
@@ -31,7 +31,8 @@ class LoginPolicyTable {
  public:
   LoginPolicyTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::ninth) {}
 
-  // Call this also whenever a session is opened, renewed or deleted.
+  // Clears the cached result of next_forced_end(). Call it after a rollback, and whenever a session is
+  // opened, renewed or deleted.
   void clear_cache();
 
   [[nodiscard]] LoginPolicy get();
