@@ -53,9 +53,10 @@ std::string remedy_for_no_writes(const std::vector<NodeObservation>& nodes) {
   if (2 * voters_without_data >= voters) {
     return "at least half of the voters are running without this cluster's data, so no majority is left to "
            "let them rejoin; check their data disks; if their data is lost, see --recover-alone in the "
-           "manual";
+           "manual's page \"Recover from a disaster\"";
   }
-  return "start the missing nodes; if a majority is permanently lost, see --recover-alone in the manual";
+  return "start the missing nodes; if a majority is permanently lost, see --recover-alone in the manual's "
+         "page \"Recover from a disaster\"";
 }
 
 Finding check_majority(const std::vector<NodeObservation>& nodes, bool is_writable,
@@ -71,12 +72,16 @@ Finding check_majority(const std::vector<NodeObservation>& nodes, bool is_writab
             remedy_for_no_writes(nodes)};
   }
   if (spare <= 0) {
+    const auto is_down = [](const NodeObservation& node) { return !node.report && !node.is_in_contact; };
+    // A learner that is down also counts as missing, unless it is the second of two nodes, which never votes.
+    const bool has_missing_nodes =
+        working < voters || (nodes.size() > 2 && std::ranges::any_of(nodes, is_down));
     return {"majority", Health::warning,
             fmt::format("working voters: {} of {}; one more failure will stop the chat", working, voters),
-            working < voters
-                ? "start the missing nodes"
+            has_missing_nodes
+                ? "start or replace the missing nodes"
                 : "add nodes with parley cluster invite or parleyd --join; three nodes tolerate one failure",
-            working < voters ? "systemctl start parleyd" : "parley cluster invite"};
+            has_missing_nodes ? "systemctl start parleyd" : "parley cluster invite"};
   }
   return {"majority",
           Health::ok,
@@ -92,10 +97,9 @@ CheckResult check_readiness(const NodeReport& node) {
         "back up the cluster that you want to give up, then start its nodes with --join and an empty --data "
         "folder");
   }
-  return node.problems.empty()
-             ? CheckResult()
-             : make_finding(Health::wrong, fmt::format("reports: {}", fmt::join(node.problems, "; ")),
-                            "see that node's log for details", kShowLog);
+  return node.problems.empty() ? CheckResult()
+                               : make_finding(Health::wrong, "reports: " + describe_problems(node),
+                                              "see that node's log for details", kShowLog);
 }
 
 CheckResult check_disk(const NodeReport& node) {
@@ -216,8 +220,8 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
            "join setting";
   }
   return fmt::format(
-      "start it; if its machine is lost, run parley cluster replace {} and start a new node with the same "
-      "--id",
+      "start it; if its machine is lost, run parley cluster replace {0} once, and then give its id to a new "
+      "machine with parley cluster invite --id {0}, or with parleyd --id {0} --join",
       node.id);
 }
 

@@ -41,6 +41,10 @@ struct NodeReport {
   std::vector<std::string> set_aside_copies{};
 };
 
+// Returns the report's problems as one line. A problem such as "no leader" is omitted if another problem
+// repeats it and adds its cause, as in "no leader: ...".
+[[nodiscard]] std::string describe_problems(const NodeReport& report);
+
 // What is known about one member of the cluster.
 struct NodeObservation {
   std::uint32_t id = 0;

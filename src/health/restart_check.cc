@@ -38,7 +38,7 @@ std::optional<std::string> find_weakness(const NodeObservation& peer, const Rest
   }
   if (!report.is_ready) {
     return report.problems.empty() ? "is not ready"
-                                   : fmt::format("is not ready ({})", fmt::join(report.problems, "; "));
+                                   : fmt::format("is not ready ({})", describe_problems(report));
   }
   if (!report.is_writable || report.is_disk_full) {
     return "does not accept writes";

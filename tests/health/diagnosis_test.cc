@@ -89,6 +89,25 @@ TEST(Diagnosis, SaysOnlyOnceThatNodeIsNotAMember) {
             "the node on this machine is not a member of a cluster yet: waiting for node 3");
 }
 
+TEST(Diagnosis, OmitsProblemThatAnotherProblemExplains) {
+  const NodeReport report{.problems = {"no leader", "no space", "no leader: node 2 is down"}};
+  const std::vector<Finding> findings = diagnose({{.id = 1, .report = report}}, false);
+  const auto found = std::ranges::find(findings, "nodes", &Finding::subject);
+  ASSERT_NE(found, findings.end());
+  EXPECT_EQ(found->description, "node 1 reports: no space; no leader: node 2 is down");
+}
+
+// `parley cluster replace` leaves the lost node in the cluster as a learner.
+TEST(Diagnosis, SuggestsReplacingAnUnreachableLearnerInsteadOfAddingNodes) {
+  const std::vector<Finding> findings =
+      diagnose({{.id = 1, .report = NodeReport{}},
+                {.id = 2, .report = NodeReport{}},
+                {.id = 3, .is_voter = false, .closed_ports = {"--peer 192.0.2.3:7701"}}},
+               true);
+  EXPECT_EQ(findings.at(0).remedy, "start or replace the missing nodes");
+  EXPECT_TRUE(findings.at(1).remedy.contains("parley cluster invite --id 3")) << findings.at(1).remedy;
+}
+
 TEST(Diagnosis, SuggestsStartingNodesOnlyIfThatCanRestoreTheMajority) {
   const auto remedy = [](const std::optional<NodeReport>& third) {
     return diagnose({{.id = 1, .report = NodeReport{.is_writable = false}},

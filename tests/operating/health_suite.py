@@ -6,6 +6,7 @@ release is tested too.
 """
 import json
 import os
+import shutil
 import signal
 import subprocess
 import unittest
@@ -66,6 +67,22 @@ class Health(ProgramTest):
         cluster.kill_node(3)
         wait_until(lambda: self.responding(cluster, admin) == [1], "GetHealth works without a majority")
         wait_until(lambda: self.health(cluster, admin)["findings"][0]["severity"] == "SEVERITY_ERROR", "the majority is reported")
+
+    def test_get_health_recognizes_running_nodes_that_have_lost_their_data(self) -> None:
+        cluster = self.cluster(3, tls=True)
+        cluster.start()
+        admin = register(cluster, "ann")
+        for node in (2, 3):
+            cluster.kill_node(node)
+            shutil.rmtree(cluster.data_folder(node))
+
+        def wait_for_remedy(text: str) -> None:
+            wait_until(lambda: text in self.health(cluster, admin)["findings"][0]["remedy"], f"the remedy says '{text}'")
+
+        wait_for_remedy("start the missing nodes")
+        cluster.launch(2)
+        cluster.launch(3)
+        wait_for_remedy("running without this cluster's data")
 
     def test_doctor_and_metrics_report_backups(self) -> None:
         cluster = self.cluster(1)

@@ -78,6 +78,15 @@ std::optional<health::NodeReport> decode_report(const std::string& bytes, double
       .set_aside_copies = {in.set_aside_copies().begin(), in.set_aside_copies().end()}};
 }
 
+// Returns a member's report only if the member is running without this cluster's data. Such a node has no
+// peer connection, so only its client port shows that it is running.
+std::optional<health::NodeReport> probe_node_without_our_data(
+    const health::NodeAddresses& addresses, const base::ClusterId& cluster_id,
+    std::chrono::steady_clock::time_point deadline) {
+  auto report = health::probe_node(addresses, base::to_string(cluster_id), deadline);
+  return report && (report->has_no_cluster || report->is_in_other_cluster) ? report : std::nullopt;
+}
+
 std::string own_web_app_host(const node::NodeStatus& status) {
   const auto self = std::ranges::find(status.nodes, status.self, &node::MemberStatus::id);
   const std::string address = self == status.nodes.end() ? "" : self->http_address;
@@ -137,6 +146,8 @@ health::NodeObservation NodeReports::observe(const node::MemberStatus& member,
     observation.report = decode_report(*response, requested_s);
   } else if (is_older_release && !addresses.hides_client_port()) {
     observation.report = health::probe_node(addresses, base::to_string(status.cluster_id), deadline);
+  } else if (!status.writable && !addresses.hides_client_port()) {
+    observation.report = probe_node_without_our_data(addresses, status.cluster_id, deadline);
   }
   // A peer is in contact if it sent a report. `member.healthy` is used only for a peer of an older release,
   // because on a follower it just means that a connection is open, even if the peer's process hangs.

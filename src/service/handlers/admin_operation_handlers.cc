@@ -32,7 +32,8 @@ base::Error translate_forwarding_error(base::Error error) {
   if (error.node_problem == base::NodeProblem::no_leader || error.reason == "DEADLINE_EXCEEDED") {
     return base::refused(base::Code::unavailable, "NO_LEADER",
                          "This node cannot reach a leader, probably because a majority of the nodes is down "
-                         "or cut off. Bring the missing nodes back first.");
+                         "or cut off. Bring the missing nodes back first. If they are lost for good, see "
+                         "\"Recover from a disaster\" in the manual.");
   }
   if (node::is_state_broken(error)) {
     return base::refused(base::Code::unavailable, "NO_LEADER",
