@@ -14,6 +14,12 @@ TEST(Progress, LineIsTruncatedToTerminalWidth) {
   EXPECT_EQ(format_progress_line("sending", 3, 5), " ... 3 s");
 }
 
+TEST(Progress, TruncatedRetryLineStillSaysThatTheCommandRetries) {
+  const std::string line = "127.0.0.1:7700: This node cannot reach a leader; outcome unknown, retrying";
+  EXPECT_EQ(format_progress_line(line, 3, 60), "127.0.0.1:7700: This ...; outcome unknown, retrying ... 3 s");
+  EXPECT_EQ(format_progress_line(line, 3, 24), "127.0.0.1:7700: ... 3 s");
+}
+
 TEST(Progress, RetryLineNamesTheServerOnce) {
   const std::string server = "127.0.0.1:7700";
   EXPECT_EQ(describe_retry(server, base::refused(base::Code::unavailable, "NO_CONNECTION",

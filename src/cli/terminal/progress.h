@@ -52,7 +52,7 @@ class Progress {
 };
 
 // Formats a status line such as "sending ... 3 s", shortened to fit into one row. A line that wrapped could
-// not be erased completely.
+// not be erased completely. Shortening keeps the text's last clause, such as "; retrying", if that fits.
 [[nodiscard]] std::string format_progress_line(std::string_view text, long seconds, std::size_t columns);
 
 }  // namespace parley::cli
