@@ -9,6 +9,7 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -33,14 +34,14 @@ class DemoSuite : public ::testing::Test {
  protected:
   [[nodiscard]] std::string folder() const { return folder_.path().string(); }
 
-  // Returns the command lines of all parleyd processes that use this test's folder.
-  [[nodiscard]] std::vector<std::string> running_nodes() const {
-    std::vector<std::string> commands;
+  // Returns the command lines of all parleyd processes that use this test's folder, by process id.
+  [[nodiscard]] std::map<pid_t, std::string> running_nodes() const {
+    std::map<pid_t, std::string> commands;
     std::error_code error;
     for (const auto& process : std::filesystem::directory_iterator("/proc", error)) {
       const std::string command = read_file_or_empty(process.path() / "cmdline");
       if (command.contains(folder()) && command.contains("parleyd")) {
-        commands.push_back(command);
+        commands.emplace(std::stoi(process.path().filename()), command);
       }
     }
     return commands;
@@ -184,6 +185,26 @@ TEST_F(DemoSuite, ScreenShowsEffectOfEachKey) {
   ASSERT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
   EXPECT_THAT(terminal.screen(), AllOf(ContainsRegex("lost +0\n"), ContainsRegex("duplicated +0\n")));
   EXPECT_THAT(running_nodes(), IsEmpty());
+}
+
+TEST_F(DemoSuite, NodeThatCrashesWhileCutOffIsConnectedAfterItsRestart) {
+  const Tmux terminal(interactive_command(), 90, 30);
+  ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
+  terminal.press("2");
+  ASSERT_TRUE(terminal.wait_for("node 2: k kills it")) << terminal.screen();
+  terminal.press("c");
+  ASSERT_TRUE(terminal.wait_for("2    cut off")) << terminal.screen();
+  for (const auto& [pid, command] : running_nodes()) {
+    if (command.contains("/node-2")) {
+      ::kill(pid, SIGKILL);
+    }
+  }
+  ASSERT_TRUE(terminal.wait_for("node 2 exited unexpectedly")) << terminal.screen();
+  terminal.press("b");
+  ASSERT_TRUE(terminal.wait_for("started node 2 again")) << terminal.screen();
+  terminal.press("q");
+  ASSERT_TRUE(terminal.wait_for("left with")) << terminal.screen();
+  EXPECT_THAT(terminal.screen(), HasSubstr("Checked at all five nodes"));
 }
 
 TEST_F(DemoSuite, ReportsLostMajorityAndStillCountsMessagesAfterCtrlC) {

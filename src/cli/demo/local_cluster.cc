@@ -299,6 +299,9 @@ std::vector<std::string> LocalCluster::reap_exited() {
       continue;
     }
     entry.child.reset();
+    if (entry.state == ProcessState::cut_off) {
+      network_->heal(node);
+    }
     if (entry.state == ProcessState::stopping && WIFEXITED(*status) && WEXITSTATUS(*status) == 0) {
       entry.state = ProcessState::stopped;
       continue;
