@@ -206,8 +206,10 @@ class BadConnections(LabTest):
 
     def test_a_client_reports_a_program_that_is_not_a_server(self):
         greeting = b'{"protocol":"bully","server":1,"servers":"1=127.0.0.1:%d"}\n' % free_port()
-        for reply, problem in ((b"220 mail ready\r\n", "not a server of the lab"), (greeting + b"?\n", "its reply is malformed")):
-            with self.subTest(problem), socket.create_server(("127.0.0.1", 0)) as listener:
+        for reply, problem in ((b"220 mail ready\r\n", "not a server of the lab"),
+                               (greeting.replace(b'"server":1', b'"server":%d' % (2**32 + 1)) + b"?\n", "not a server of the lab"),
+                               (greeting + b"?\n", "its reply is malformed")):
+            with self.subTest(reply), socket.create_server(("127.0.0.1", 0)) as listener:
                 listener.settimeout(TIMEOUT_S)
                 command = [LAB, "client", "--protocol", "bully", "--servers", f"127.0.0.1:{listener.getsockname()[1]}",
                            "--call-timeout-ms", "20000", "accounts"]

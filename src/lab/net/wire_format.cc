@@ -66,6 +66,7 @@ std::string format_wire_message(const WireMessage& wire_message) {
 std::expected<Greeting, std::string> parse_greeting(std::string_view line, std::string_view protocol) {
   nlohmann::json object = parse_wire_object(line).value_or(nlohmann::json::object());
   if (!object["protocol"].is_string() || !object["server"].is_number_unsigned() ||
+      !std::in_range<std::uint32_t>(object["server"].get<std::uint64_t>()) ||
       !object["servers"].is_string()) {
     return std::unexpected("the program at that address is not a server of the lab");
   }
