@@ -185,9 +185,10 @@ Parsed<void> fill_join(const Settings& settings, Options& options) {
   }
   options.join = *std::move(addresses);
   if (settings.contains("cluster")) {
-    return setting_error(join, "this setting joins a running cluster, but " +
+    return setting_error(join, "cannot be combined with `cluster` (" +
                                    find_setting(settings, "cluster").location +
-                                   " bootstraps a new one; use only one of them");
+                                   "), which bootstraps a new cluster; to join a running cluster, remove "
+                                   "`cluster` and set `peer` to this node's address");
   }
   if (!settings.contains("id")) {
     return setting_error(join,

@@ -27,6 +27,19 @@ constexpr const char* kConfirmationAdvice =
     "cluster doctor, and then run parley cluster confirm-restore. If the cluster cannot decrypt its keys for "
     "push, webhooks and logins, confirm-restore replaces them.\n";
 
+// Returns advice for a node that was given a `cluster` list, or an empty string for any other node. The list
+// supplies the node's own peer address, which would become a loopback address if the list were only removed.
+std::string advice_for_cluster_list(const Options& options) {
+  if (!options.has_cluster_list) {
+    return {};
+  }
+  return fmt::format(
+      "The setting `cluster` names the old members, so remove it from every node. It also supplies each "
+      "node's own peer address, so on this node set `{} = \"{}\"` instead, and likewise on the others.\n",
+      options.peer == options.advertise_peer ? "peer" : "advertise-peer",
+      base::to_string(options.advertise_peer));
+}
+
 void print_recovery_summary(const Options& options, const node::RecoverySummary& survival) {
   std::vector<std::uint32_t> nodes;
   for (const raft::Member& member : raft::all_members(survival.members)) {
@@ -178,8 +191,8 @@ int recover_alone(const Options& options) {
   fmt::print(
       "Node {} is now a single-node cluster with a new cluster id. Start it without --recover-alone. To add "
       "a remaining node of the old cluster, start that node once with --reset, which empties that node, "
-      "and with --join and the address of this node.\n{}",
-      options.id.value(), kConfirmationAdvice);
+      "and with --join and the address of this node.\n{}{}",
+      options.id.value(), advice_for_cluster_list(options), kConfirmationAdvice);
   return EXIT_SUCCESS;
 }
 
@@ -203,8 +216,8 @@ int restore(const Options& options) {
   fmt::print(
       "Accounts, passwords and sessions have also returned to the time of the backup.\nNode "
       "{} is now a single-node cluster with a new cluster id. Start it without --restore, --cluster and "
-      "--join, then start the other nodes with --join and an empty data folder.\n{}",
-      options.id.value(), kConfirmationAdvice);
+      "--join, then start the other nodes with --join and an empty data folder.\n{}{}",
+      options.id.value(), advice_for_cluster_list(options), kConfirmationAdvice);
   return EXIT_SUCCESS;
 }
 

@@ -247,8 +247,10 @@ class Setup(ProgramTest):
             host.kill()
 
     def test_an_unencrypted_server_must_turn_on_tls_before_it_invites(self):
-        self.first.config.write_text(self.first.config.read_text() + 'advertise-http = "http://chat.example.org"\n')
-        self.assertIn("Turn on TLS", self.parley("cluster", "invite", code=1))
+        settings = self.first.config.read_text()
+        for added in ('advertise-http = "http://chat.example.org"', 'cluster = "1=127.0.0.1:7701"'):
+            self.first.config.write_text(f"{settings}{added}\n")
+            self.assertIn("Turn on TLS", self.parley("cluster", "invite", code=1))
 
     def test_machines_join_with_one_pasted_line_each(self):
         self.assertIn("not set up", self.parley("cluster", "invite", code=1))

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <ctime>
 
 #include "base/os/read_file.h"
@@ -27,12 +29,15 @@ base::Result<SettingValues> read_inviter_settings(const std::string& file) {
     return refusal("SETTINGS", fmt::format("{}, {}", file, settings.error()));
   }
   // The loop below also detects a missing `tls`, but it advises running `parley setup`. That would not help
-  // here, because `parley setup` does not turn on TLS for a server that already has a web address.
-  if (settings->contains("advertise-http") && !settings->contains("tls")) {
+  // here, because the node is already set up without TLS.
+  const bool is_set_up = std::ranges::any_of(std::array{"advertise-http", "cluster", "join"},
+                                             [&](const char* key) { return settings->contains(key); });
+  if (is_set_up && !settings->contains("tls")) {
     return refusal(
         "NOT_SET_UP",
         fmt::format("inviting a machine needs TLS, but {} has no `tls`; first follow \"Turn on TLS in a "
-                    "running cluster\" in the manual's page \"Manage certificates\"",
+                    "running cluster\" in the manual's page \"Manage certificates\", or start the new node "
+                    "by hand with the settings `id`, `peer` and `join`",
                     file));
   }
   for (const char* key : {"data", "tls", "advertise-http"}) {

@@ -48,9 +48,9 @@ std::optional<std::string> check_folder_owner(const std::string& path, const Fol
   if (members.size() == 1 && owner.was_bootstrapped_alone && lists_other_nodes) {
     return fmt::format(
         "{} belongs to a single-node cluster (node {}), and --cluster cannot add nodes to an existing "
-        "cluster. To keep its accounts and messages, omit --cluster and start the other nodes with --join "
-        "and an empty --data. To start a new cluster instead, use a different --data, or add --reset once to "
-        "set the existing data aside",
+        "cluster. To keep its accounts and messages, omit --cluster, give this node's address with --peer, "
+        "and start the other nodes with --join and an empty --data. To start a new cluster instead, use a "
+        "different --data, or add --reset once to set the existing data aside",
         path, members.front().id.value());
   }
   // An incarnation is chosen at random when a log is created, so it identifies the member that owns this log.
@@ -106,23 +106,20 @@ bool is_log_missing(wal::FileSystem& files, const std::string& path) {
 std::optional<std::string> check_for_lost_log(const std::string& path,
                                               const std::vector<std::string>& names) {
   constexpr const char* kAdvice =
-      "If this node belongs to a cluster that has a majority, start it with its --id and --join. If that "
-      "majority is gone for good, run --recover-alone on a node that still has its log. If a single server's "
-      "log is lost, stop the service, run parleyd with --set-aside, and restore a backup with --restore. To "
-      "start a new, empty chat here instead, run parleyd once with --bootstrap";
+      "If the log is lost, start a member of a cluster with its --id and --join, or restore a single server "
+      "from a backup; see \"Starting without the log\" in the manual. To start a new, empty chat here "
+      "instead, run parleyd once with --bootstrap";
   if (std::ranges::any_of(names, is_state_file)) {
     return fmt::format(
-        "{0} contains the state of a chat, but its log is missing or empty; the state was left in place. If "
-        "{0}/log was moved or is on another disk, replace that folder with the old log, or mount that disk. "
-        "{1}",
+        "{0} contains a state file, but its log is missing or empty. If {0}/log was moved or is on another "
+        "disk, put it back or mount that disk. {1}",
         path, kAdvice);
   }
   // An unsuccessful attempt to join leaves a log without entries, and the old state under another name.
   if (std::ranges::any_of(names, [](const std::string& name) { return name.contains(kLostLogSuffix); })) {
     return fmt::format(
         "{} lost its log earlier, and its current log is empty. The old state is in the files with \"{}\" in "
-        "their names. If you still have the old log, see \"Starting without the log\" on the manual's page "
-        "about the data folder. {}",
+        "their names, and can be used again with the old log. {}",
         path, kLostLogSuffix, kAdvice);
   }
   return std::nullopt;
@@ -133,7 +130,7 @@ std::string describe_folder_error(const std::string& path, const wal::DiskError&
     case EWOULDBLOCK:
       return (error.path.ends_with("/lock") ? "a process on another machine is using this data folder: "
                                             : "another process is using this data folder: ") +
-             path;
+             path + "; stop that process first, or use a different --data";
     case ENOLCK:
       return fmt::format(
           "cannot lock the data folder {}: its file system does not support locks; use a different folder, "

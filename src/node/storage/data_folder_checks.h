@@ -22,14 +22,15 @@ struct StartupIdentity {
 struct FolderOwner {
   raft::Incarnation incarnation;
   raft::Configuration members;  // The newest configuration. Empty if the log is empty.
-  bool was_bootstrapped_alone =
-      false;  // The cluster began with one node, as opposed to having shrunk to one.
+  // The cluster began with one node, as opposed to having shrunk to one.
+  bool was_bootstrapped_alone = false;
 };
 
 // Returns an error message if the node must not use the folder. There are two such cases:
 // - The folder belongs to another node, which this process would impersonate.
-// - The folder holds a cluster that was bootstrapped with one node, but `--cluster` lists other nodes. Those
-//   may be single-node clusters too, so users would register at nodes that do not share their data.
+// - The folder holds a cluster that was bootstrapped with one node and has one member, but `--cluster` lists
+//   other nodes. Those nodes may be single-node clusters too, so users would register at nodes that do not
+//   share their data.
 [[nodiscard]] std::optional<std::string> check_folder_owner(const std::string& path, const FolderOwner& owner,
                                                             const StartupIdentity& identity);
 
