@@ -1,47 +1,49 @@
 // Tests how two tabs share a session when the browser is slow to pass writes to localStorage between them.
-import { beforeEach, expect, test } from 'vitest';
+import { create } from '@bufbuild/protobuf';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { FailoverCaller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
+import { AccountSchema } from '../src/gen/parley/v1/api_pb';
 import { SessionManager } from '../src/model/accounts/login_session';
+import type { KeyValueStore } from '../src/model/browser/platform';
+import { switchSession } from '../src/model/login/session_switch';
 import { FakeCluster } from './fake_cluster';
 
 const kAlice = { name: 'alice', id: 1n };
 const kOldToken = 'secret-of-the-old-session-1111';
 const kNewToken = 'secret-of-the-new-session-2222';
 
+let cluster: FakeCluster;
 let tabs: SlowTab[];
 let pendingWrites: { readonly writer: SlowTab; readonly name: string; readonly value: string | null }[];
 
 // A tab with its own copy of localStorage. The other tab sees a write only in deliverWrites().
 class SlowTab {
   readonly storage = new Map<string, string | null>();
+  readonly keyValue: KeyValueStore = {
+    get: (name) => this.storage.get(name) ?? null,
+    set: (name, value) => {
+      this.storage.set(name, value);
+      pendingWrites.push({ writer: this, name, value });
+    },
+    onChange: (changed) => {
+      this.onStorageChange = changed;
+      return () => undefined;
+    },
+  };
   readonly caller: FailoverCaller;
   readonly sessions: SessionManager;
   onStorageChange: (name: string) => void = () => undefined;
 
-  constructor(cluster: FakeCluster) {
+  constructor() {
     this.caller = new FailoverCaller(
       new Nodes(cluster.node(0).origin, []),
       cluster.transport,
       new RequestIds(),
     );
-    this.sessions = new SessionManager(
-      {
-        get: (name) => this.storage.get(name) ?? null,
-        set: (name, value) => {
-          this.storage.set(name, value);
-          pendingWrites.push({ writer: this, name, value });
-        },
-        onChange: (changed) => {
-          this.onStorageChange = changed;
-          return () => undefined;
-        },
-      },
-      this.caller,
-      () => Promise.resolve(),
-    );
+    this.sessions = new SessionManager(this.keyValue, this.caller, () => Promise.resolve());
   }
 }
 
@@ -59,11 +61,34 @@ function deliverWrites(): void {
 const tokens = () => tabs.map((tab) => tab.caller.token);
 
 beforeEach(() => {
-  const cluster = new FakeCluster();
-  tabs = [new SlowTab(cluster), new SlowTab(cluster)];
+  cluster = new FakeCluster();
+  tabs = [new SlowTab(), new SlowTab()];
   pendingWrites = [];
   tabs[0]!.sessions.begin(kAlice, kOldToken);
   deliverWrites();
+});
+
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+test('after a new login, the old session stays valid until the other tabs have had time to switch', async () => {
+  vi.useFakeTimers();
+  let tokensAtLogOut: (string | undefined)[] | undefined;
+  cluster.onCall = (_node, name) => {
+    if (name === 'logOut') tokensAtLogOut ??= tokens();
+    return undefined;
+  };
+  const { caller, sessions, keyValue } = tabs[1]!;
+  const switched = switchSession(
+    { caller, sessions, platform: { origin: cluster.node(0).origin, keyValue } },
+    { account: create(AccountSchema, kAlice), token: kNewToken },
+  );
+  await vi.advanceTimersByTimeAsync(400);
+  deliverWrites();
+  await vi.runAllTimersAsync();
+  await switched;
+  expect(tokensAtLogOut).toEqual([kNewToken, kNewToken]);
 });
 
 test('a new session survives if another tab finds the old one rejected before it sees the new one', () => {
