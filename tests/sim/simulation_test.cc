@@ -170,6 +170,12 @@ TEST(Simulation, MinimizesFailureToFewestFaults) {
   EXPECT_FALSE(fails());
 }
 
+// A run can fail for a reason outside the simulation, such as a lack of memory, and then pass when repeated.
+TEST(Simulation, MinimizingEndsIfTheFailureDoesNotRecur) {
+  const RunOptions passing{.seed = 1};
+  EXPECT_EQ(min_faults_to_fail(passing), passing.max_faults);
+}
+
 class PlantedBugTest : public ::testing::TestWithParam<PlantedBug> {};
 
 TEST_P(PlantedBugTest, IsFound) {

@@ -260,6 +260,9 @@ std::uint64_t min_faults_to_fail(const RunOptions& failing) {
     one.options.max_faults = fault_count;
     return run_seed_range(one).failure.has_value();
   };
+  if (!fails_with(failing.max_faults)) {
+    return failing.max_faults;
+  }
   if (fails_with(0)) {
     return 0;
   }

@@ -51,6 +51,7 @@ struct RunTotals {
 
 // Given the options of a failing run, searches by bisection for a low `max_faults` with which the run still
 // fails. The result need not be the lowest such value, because a further fault can also hide a failure.
+// Returns the run's own `max_faults` if the failure does not recur.
 [[nodiscard]] std::uint64_t min_faults_to_fail(const RunOptions& failing);
 
 [[nodiscard]] std::string_view name(PlantedBug bug);
