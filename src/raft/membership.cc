@@ -79,6 +79,8 @@ std::expected<void, std::string> validate(const Configuration& configuration) {
                                    std::pair{&configuration.next_learners, "next_learners"}}) {
     if (auto valid = validate_list(*list, name); !valid) return valid;
   }
+  if (configuration.removed.size() > kMaxRemoved)
+    return std::unexpected("configuration: too many removed members");
   for (const Member& learner : configuration.learners) {
     if (contains_id(configuration.voters, learner.id))
       return std::unexpected("configuration: a learner that is a voter");

@@ -30,6 +30,7 @@ inline constexpr std::size_t kMaxRemoved = 64;  // In Configuration::removed.
 //     None of these members has the id or the incarnation 0.
 //   - No learner is also a voter.
 //   - Each of `next_learners` is an outgoing voter and has no other role.
+//   - `removed` has at most kMaxRemoved members.
 [[nodiscard]] std::expected<void, std::string> validate(const Configuration& configuration);
 
 // Returns the next configuration to append in order to get from `current` to `target`, which must not be

@@ -24,6 +24,15 @@ TEST(Membership, ChangingOneVoterNeedsNoJointConfiguration) {
   EXPECT_EQ(next->voters, members({1, 2, 3, 4}));
 }
 
+TEST(Membership, RejectsMoreRemovedMembersThanAFollowerCanDecode) {
+  const Configuration current{.voters = members({1})};
+  Configuration wanted = target({1}, {2}, true);
+  wanted.removed.assign(kMaxRemoved, member(9));
+  EXPECT_TRUE(next_configuration(current, wanted));
+  wanted.removed.push_back(member(9));
+  EXPECT_FALSE(next_configuration(current, wanted));
+}
+
 TEST(Membership, ChangingTwoVotersNeedsJointConfiguration) {
   const Configuration current{.voters = members({1, 2, 3})};
   const auto joint = next_configuration(current, target({1, 2, 4}, {3}, true));
