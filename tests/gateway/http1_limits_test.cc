@@ -322,7 +322,7 @@ class RequestBodyBudget : public Limits {
     return "POST /x HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: " +
            std::to_string(length) + "\r\n\r\n";
   }
-  // Sends all but the last byte of a body that takes most of the budget.
+  // Sends all but the last byte of a body that takes most of `max_incoming_body_bytes`.
   [[nodiscard]] std::unique_ptr<HttpConnection> send_unfinished_body() const {
     auto connection = std::make_unique<HttpConnection>("127.0.0.1", port());
     EXPECT_TRUE(connection->send(head(1'048'000)));

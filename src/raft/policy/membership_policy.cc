@@ -156,8 +156,8 @@ std::optional<Decision> MembershipPolicy::abdicate(const Core& core, const Candi
 
 // Notices each new term that has a leader, and counts a loss of leadership for the previous leader, even if
 // that node was re-elected. Each loss doubles the time that a node must wait before its priority makes it
-// leader again, up to kMaxDoublings times. Every node keeps these counts, because any node may become the
-// leader that needs them.
+// leader again, up to kMaxDoublings times. A node's earlier losses are forgotten if it has led for
+// `forgiven_ticks`. Every node keeps these counts, because any node may become the leader that needs them.
 void MembershipPolicy::track_leader(const Core& core) {
   const std::optional<Member> leader = core.leader();
   if (!leader || (tenure_ && tenure_->term == core.term())) return;
