@@ -55,8 +55,12 @@ void minimize_and_print_trace(const RunOptions& failing) {
                                              tail.pop_front();
                                            }
                                          });
+  if (!again.failure) {
+    fmt::print("The failure did not recur when the seed was run again.\n");
+    return;
+  }
   fmt::print("Minimized to the first {} faults: {}\nThe last {} of {} trace lines:\n", minimal.max_faults,
-             again.failure ? again.failure->description : "the failure did not recur", tail.size(), lines);
+             again.failure->description, tail.size(), lines);
   for (const std::string& line : tail) {
     fmt::print("{}\n", line);
   }
