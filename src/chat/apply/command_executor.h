@@ -246,8 +246,9 @@ class CommandExecutor {
   // Returns at most `limit` members who can own the room: owners first, then the others, each by time of
   // joining. Bots and, from format 4 on, disabled or deleted accounts are left out.
   [[nodiscard]] std::vector<RoomMembership> owner_candidates(RoomId room, std::size_t limit);
-  // Makes the first of owner_candidates() an owner, unless that member already is one. Does nothing for a
-  // group, or if there is no candidate. Returns the new owner, or none if nobody was promoted.
+  // Ensures that the room has an owner who is not disabled, by promoting the first of owner_candidates()
+  // unless that member already is an owner. Does nothing for a group, or if there is no candidate. Returns
+  // the new owner, or none if nobody was promoted.
   AccountId ensure_owner(RoomId room);
 
   // Groups (chat/apply/apply_groups.cc).

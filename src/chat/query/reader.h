@@ -292,7 +292,7 @@ class Reader {
   // Returns the stored result for the command's request id, rebuilt for this command, if the result belongs
   // to the command's account or session. The service calls this before it refuses a write itself, for example
   // because the session has ended, and before it verifies a write's password. A retry thus gets its first
-  // result (rule 5).
+  // result (rule 5). A check of the session must use the same read snapshot as this call.
   [[nodiscard]] base::Result<std::optional<CommandResult>> stored_result(const Command& command);
 
   // Returns the events of all accounts after `after`, up to `until` or the end of the snapshot, so that one
