@@ -1,6 +1,6 @@
-// Simulates a protocol under a schedule (a list of requests and faults), and checks the promises (see
-// checkers/checkers.h). The result depends only on the arguments. Any number of threads may run simulations
-// at the same time.
+// Simulates a protocol under a schedule (a list of requests and faults), and checks the promises (the
+// correctness properties defined in checkers/checkers.h). The result depends only on the arguments. Any
+// number of threads may run simulations at the same time.
 #pragma once
 
 #include <vector>

@@ -29,7 +29,7 @@ enum class Visibility : std::uint8_t {
   // - all but the first and last of a group of similar notes;
   // - the start of each read at the end of a run (in the epilogue, see RunRecord::steps), and all network
   //   messages after the first such read has started;
-  // - the result of such a read, if it equals the result of the previous one.
+  // - the result of such a read, if the previous such read had the same user and the same result.
   omitted
 };
 

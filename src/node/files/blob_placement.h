@@ -4,8 +4,8 @@
 // (docs/protocol.md, rule 24):
 //
 // - A chunk that belongs on the nodes stays on the list unchanged.
-// - A chunk that this node has just secured in the file store is removed from the list, so the scrubber
-//   deletes its blob.
+// - A chunk that this node has just found in the file store, or uploaded to it, is removed from the list, so
+//   the scrubber deletes its blob.
 // - Any other chunk is marked as not stored, so the scrubber neither fetches nor deletes its blob.
 //
 // A blob that is uploaded again after the list was read is safe, because the scrubber never deletes a blob

@@ -12,9 +12,9 @@
 
 namespace parley::node {
 
-// A node whose state was last known to be current longer ago than this may have missed uploads. The limit is
-// longer than a normal election, so that a failover takes no node out of service, and shorter than the time
-// after which a silent voter is demoted.
+// If more than this time has passed since a node's state was last known to be current, the node may have
+// missed uploads. The limit is longer than a normal election, so that a failover takes no node out of
+// service, and shorter than the time after which a silent voter is demoted.
 inline constexpr std::chrono::milliseconds kMaxAbsence{5'000};
 
 // A node must catch up with blobs even if its state refers to no file, because the chat's first upload may

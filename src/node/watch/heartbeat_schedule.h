@@ -53,7 +53,8 @@ class HeartbeatSchedule {
   }
 
  private:
-  // Due times are rounded down, so that send_due() has work at most this many times per interval.
+  // The interval is divided into this many ticks. Due times are rounded down to a whole tick, so that
+  // send_due() has work at most once per tick.
   static constexpr int kTicksPerInterval = 100;
 
   using DueTime = std::pair<Time, std::uint64_t>;  // The second value is a key of `groups_`.

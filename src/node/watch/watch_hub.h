@@ -18,8 +18,8 @@
 // room's members before its account last left that room, whether they come from the state or from the ring
 // (see Departures).
 //
-// The end of a session is never missed. A session check detects a session that has ended by the position of
-// its read snapshot. If the session ends later, an event reports that.
+// The end of a session is never missed. If the session ended at or before the position of a session check's
+// read snapshot, that check detects the end. If the session ends later, an event reports that.
 //
 // The apply thread calls publish() and skip_to(). Any thread may call watch() and publish_typing().
 #pragma once
