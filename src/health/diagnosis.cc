@@ -220,8 +220,8 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
            "join setting";
   }
   return fmt::format(
-      "start it; if its machine is lost, run parley cluster replace {0} once, and then give its id to a new "
-      "machine with parley cluster invite --id {0}, or with parleyd --id {0} --join",
+      "start it; if its machine is lost, run parley cluster replace {0} (unless you already have), and then "
+      "give its id to a new machine, for example with parley cluster invite --id {0}",
       node.id);
 }
 

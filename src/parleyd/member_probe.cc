@@ -94,6 +94,7 @@ ProbedMember probe_member(const raft::Member& member, const StoredState& stored,
     probed.state = responds ? MemberState::unidentified : MemberState::unreachable;
   } else if (base::find_metric_label(metrics, "parley_cluster_info") != stored.cluster_id) {
     probed.state = MemberState::other_cluster;
+    probed.runs_other_chat = base::find_metric(metrics, "parley_writable") == 1;
   } else {
     probed.state = MemberState::running;
     probed.accepts_writes = base::find_metric(metrics, "parley_writable") == 1;

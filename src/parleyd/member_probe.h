@@ -27,6 +27,7 @@ struct ProbedMember {
   raft::Member member;
   std::string peer_address;  // Empty if unknown.
   MemberState state = MemberState::unreachable;
+  bool runs_other_chat = false;  // The state is `other_cluster`, and that cluster accepts writes.
   // The remaining fields are set only for a running member.
   bool accepts_writes = false;
   bool is_healthy = false;    // The member is ready, reports no problem and has all files.

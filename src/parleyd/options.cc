@@ -185,10 +185,9 @@ Parsed<void> fill_join(const Settings& settings, Options& options) {
   }
   options.join = *std::move(addresses);
   if (settings.contains("cluster")) {
-    return setting_error(join, "cannot be combined with `cluster` (" +
-                                   find_setting(settings, "cluster").location +
-                                   "), which bootstraps a new cluster; to join a running cluster, remove "
-                                   "`cluster` and set `peer` to this node's address");
+    return setting_error(join, "cannot be combined with " + find_setting(settings, "cluster").location +
+                                   ", which bootstraps a new cluster; to join a running cluster, remove that "
+                                   "setting and set `peer` to this node's address");
   }
   if (!settings.contains("id")) {
     return setting_error(join,

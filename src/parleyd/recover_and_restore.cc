@@ -33,11 +33,14 @@ std::string advice_for_cluster_list(const Options& options) {
   if (!options.has_cluster_list) {
     return {};
   }
+  std::string settings = fmt::format("`peer = \"{}\"`", base::to_string(options.peer));
+  if (options.advertise_peer != options.peer) {
+    settings += fmt::format(" and `advertise-peer = \"{}\"`", base::to_string(options.advertise_peer));
+  }
   return fmt::format(
       "The setting `cluster` names the old members, so remove it from every node. It also supplies each "
-      "node's own peer address, so on this node set `{} = \"{}\"` instead, and likewise on the others.\n",
-      options.peer == options.advertise_peer ? "peer" : "advertise-peer",
-      base::to_string(options.advertise_peer));
+      "node's own peer address. Without it, this node needs {}, and each other node needs its own address.\n",
+      settings);
 }
 
 void print_recovery_summary(const Options& options, const node::RecoverySummary& survival) {
@@ -72,7 +75,8 @@ std::string describe_probed(const ProbedMember& other, std::uint64_t applied_her
     case MemberState::unreachable:
       return at + " does not respond";
     case MemberState::other_cluster:
-      return at + " no longer has this cluster's data";
+      return at + (other.runs_other_chat ? " belongs to another cluster, which accepts writes"
+                                         : " no longer has this cluster's data");
     case MemberState::unidentified:
       return at + " responds, but did not report its cluster id";
     case MemberState::running:
@@ -108,7 +112,15 @@ bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
     return false;
   }
   if (!probe->has_majority()) {
-    return true;
+    if (std::ranges::none_of(probe->others, &ProbedMember::runs_other_chat)) {
+      return true;
+    }
+    fmt::print(stderr,
+               "--recover-alone: a former member is running another cluster. If that cluster is this chat "
+               "after a recovery or a restore, a second recovery would split the chat in two, so let this "
+               "node join that cluster instead; see \"Recover from a disaster\" in the manual. Otherwise "
+               "stop that member or add --force.\nNothing was changed.\n");
+    return false;
   }
   if (std::ranges::none_of(probe->others, &ProbedMember::accepts_writes) &&
       std::ranges::count(probe->others, MemberState::unidentified, &ProbedMember::state) > 0) {
@@ -190,8 +202,9 @@ int recover_alone(const Options& options) {
   }
   fmt::print(
       "Node {} is now a single-node cluster with a new cluster id. Start it without --recover-alone. To add "
-      "a remaining node of the old cluster, start that node once with --reset, which empties that node, "
-      "and with --join and the address of this node.\n{}{}",
+      "a remaining node of the old cluster, start that node once with --reset, which empties that node, and "
+      "with --join and the address of this node. Until then keep the old nodes stopped, because a majority "
+      "of them would continue as a second chat.\n{}{}",
       options.id.value(), advice_for_cluster_list(options), kConfirmationAdvice);
   return EXIT_SUCCESS;
 }

@@ -189,6 +189,14 @@ class ProgramTest(unittest.TestCase):
             cluster.tls.verify_flags |= ssl.VERIFY_X509_STRICT
         return cluster
 
+    def wait_for_client_addresses(self, cluster: Cluster, node: int) -> None:
+        """Waits until the node has applied the log entries in which all members announce their client addresses."""
+        def are_known() -> bool:
+            status = json.loads(self.parley("--json", "cluster", "status", "--data", cluster.data_folder(node), code=None))
+            return all(member.get("clientAddr") for member in status.get("nodes", [{}]))
+
+        wait_until(are_known, f"node {node} knows all client addresses")
+
     def issue_certificate(self, name: str, ca_folder: str, subject: str, days: int = 30, hosts: str = "IP:127.0.0.1",
                           *extensions: str) -> tuple[Path, Path]:
         """Issues a certificate with the openssl program, signed by the CA in `ca_folder`. Returns the certificate and

@@ -72,6 +72,7 @@ class Health(ProgramTest):
         cluster = self.cluster(3, tls=True)
         cluster.start()
         admin = register(cluster, "ann")
+        self.wait_for_client_addresses(cluster, 1)
         for node in (2, 3):
             cluster.kill_node(node)
             shutil.rmtree(cluster.data_folder(node))

@@ -307,7 +307,7 @@ class Membership(ProgramTest):
     def test_members_whose_metrics_lack_a_cluster_id_still_count_as_running(self) -> None:
         machines = self.machines(3, "config")
         self.add_others(machines)
-        wait_until(lambda: all(each.get("clientAddr") for each in self.status(machines, 1)["nodes"]), "all addresses are known")
+        self.wait_for_client_addresses(machines, 1)
         machines.stop()
         for port in (machines.client[2], machines.client[3]):
             self.enterContext(serve_metrics_of_old_release(port))

@@ -55,20 +55,28 @@ class Safeguards(ProgramTest):
         cluster.start_node(3)
         self.assertEqual(inbox(cluster, token, 3), ["kept"])
 
-    def test_recovered_node_keeps_its_peer_address_with_the_settings_that_recover_alone_names(self) -> None:
-        cluster, token = self.start_cluster_with_message(3)
+    def test_recover_alone_names_the_settings_that_replace_the_cluster_list(self) -> None:
+        cluster, _ = self.start_cluster_with_message(3)
         listed = ",".join(f"{node}=127.0.0.1:{cluster.peer[node]}" for node in cluster.ids)
-        recover = f"parleyd --id 1 --data n1 --cluster {listed} --recover-alone"
-        self.assertIn("stop that process first", self.shell(recover, code=1))
+        recover = f"parleyd --id 1 --cluster {listed} --recover-alone"
+        self.assertIn("stop that process first", self.shell(f"{recover} --data n1", code=1))
         cluster.stop()
         self.shell("cp -a n1 copy")
-        self.assertIn(f'set `peer = "127.0.0.1:{cluster.peer[1]}"` instead', self.shell(recover))
-        self.assertIn(f'set `advertise-peer = "127.0.0.1:{cluster.peer[1]}"` instead',
-                      self.shell(f"{recover.replace('n1', 'copy')} --peer 0.0.0.0:{cluster.peer[1]} --insecure"))
+        peer = f'`peer = "127.0.0.1:{cluster.peer[1]}"`'
+        self.assertIn(f"this node needs {peer}, and", self.shell(f"{recover} --data n1"))
+        self.assertIn(f'this node needs {peer} and `advertise-peer = "127.0.0.2:7701"`, and',
+                      self.shell(f"{recover} --data copy --advertise-peer 127.0.0.2:7701"))
+
+    def test_old_node_refuses_a_second_recovery_and_logs_how_to_join(self) -> None:
+        cluster, token = self.start_cluster_with_message(3)
+        self.wait_for_client_addresses(cluster, 2)
+        cluster.stop()
+        self.shell("parleyd --id 1 --data n1 --recover-alone")
         cluster.start_node(1)
-        self.assertEqual(inbox(cluster, token), ["kept"])
+        send(cluster, token, ["after the recovery"])
+        self.assertIn("a former member is running another cluster", self.shell("parleyd --id 2 --data n2 --recover-alone", code=1))
         cluster.launch(2)
-        cluster.wait_for_log(2, "start each old node once with --reset and --join")
+        cluster.wait_for_log(2, "Recover from a disaster")
 
     def test_recover_alone_refuses_if_the_addresses_of_the_others_are_lost_with_the_state(self) -> None:
         cluster, token = self.start_cluster_with_message(3)

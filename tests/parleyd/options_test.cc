@@ -293,7 +293,7 @@ TEST(Options, RejectsInvalidJoinAddresses) {
   };
   EXPECT_THAT(join("127.0.0.1:7711", {}), AllOf(HasSubstr("--join: "), HasSubstr("--id")));
   EXPECT_THAT(join("127.0.0.1:7711", {"--id", "2", "--cluster", "1=127.0.0.1:7701,2=127.0.0.1:7721"}),
-              HasSubstr("cannot be combined with `cluster` (--cluster), which bootstraps a new cluster"));
+              HasSubstr("cannot be combined with --cluster, which bootstraps a new cluster"));
   EXPECT_THAT(join("http://127.0.0.1:7711"), AllOf(HasSubstr("--join: "), HasSubstr("scheme")));
   EXPECT_THAT(join("1=127.0.0.1:7711"), HasSubstr("is not in the form HOST:PORT"));
   EXPECT_THAT(join("127.0.0.1"), AllOf(HasSubstr("--join: "), HasSubstr("port")));

@@ -30,14 +30,14 @@ base::Result<SettingValues> read_inviter_settings(const std::string& file) {
   }
   // The loop below also detects a missing `tls`, but it advises running `parley setup`. That would not help
   // here, because the node is already set up without TLS.
-  const bool is_set_up = std::ranges::any_of(std::array{"advertise-http", "cluster", "join"},
+  const bool is_set_up = std::ranges::any_of(std::array{"advertise-http", "cluster", "join", "insecure"},
                                              [&](const char* key) { return settings->contains(key); });
   if (is_set_up && !settings->contains("tls")) {
     return refusal(
         "NOT_SET_UP",
         fmt::format("inviting a machine needs TLS, but {} has no `tls`; first follow \"Turn on TLS in a "
                     "running cluster\" in the manual's page \"Manage certificates\", or start the new node "
-                    "by hand with the settings `id`, `peer` and `join`",
+                    "by hand with the settings `id`, `peer`, `join` and `insecure`",
                     file));
   }
   for (const char* key : {"data", "tls", "advertise-http"}) {

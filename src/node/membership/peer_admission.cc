@@ -92,12 +92,11 @@ std::expected<void, std::string> PeerAdmission::check(const Hello& hello) const 
   const std::scoped_lock lock(mutex_);
   const bool is_bootstrapped = !cluster_id_.is_none();
   if (is_bootstrapped && hello.has_cluster_id() && hello.cluster_id != cluster_id_) {
-    return std::unexpected(
-        fmt::format("node {} belongs to a different cluster ({}) than node {} ({}); check --data on both "
-                    "nodes. If a recovered or restored cluster is meant to replace the old one, start each "
-                    "old node once with --reset and --join",
-                    hello.self.id.value(), base::to_string(hello.cluster_id), self_.id.value(),
-                    base::to_string(cluster_id_)));
+    return std::unexpected(fmt::format(
+        "node {} belongs to a different cluster ({}) than node {} ({}); check --data on both nodes. If one "
+        "of these clusters was recovered or restored, see \"Recover from a disaster\" in the manual",
+        hello.self.id.value(), base::to_string(hello.cluster_id), self_.id.value(),
+        base::to_string(cluster_id_)));
   }
   if (!process_guard_.is_accepted_process({hello.self, hello.process_run_id})) {
     return std::unexpected(fmt::format(

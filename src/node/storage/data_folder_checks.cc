@@ -106,9 +106,10 @@ bool is_log_missing(wal::FileSystem& files, const std::string& path) {
 std::optional<std::string> check_for_lost_log(const std::string& path,
                                               const std::vector<std::string>& names) {
   constexpr const char* kAdvice =
-      "If the log is lost, start a member of a cluster with its --id and --join, or restore a single server "
-      "from a backup; see \"Starting without the log\" in the manual. To start a new, empty chat here "
-      "instead, run parleyd once with --bootstrap";
+      "If the log is lost and this node belongs to a cluster that has a majority, start it with --id and "
+      "--join. If it is a single server, run parleyd with --set-aside and then with --restore. To start a "
+      "new, empty chat instead, run parleyd once with --bootstrap. Before you move any files, read "
+      "\"Starting without the log\" in the manual's page \"Manage the data folder\"";
   if (std::ranges::any_of(names, is_state_file)) {
     return fmt::format(
         "{0} contains a state file, but its log is missing or empty. If {0}/log was moved or is on another "
@@ -119,7 +120,7 @@ std::optional<std::string> check_for_lost_log(const std::string& path,
   if (std::ranges::any_of(names, [](const std::string& name) { return name.contains(kLostLogSuffix); })) {
     return fmt::format(
         "{} lost its log earlier, and its current log is empty. The old state is in the files with \"{}\" in "
-        "their names, and can be used again with the old log. {}",
+        "their names. {}",
         path, kLostLogSuffix, kAdvice);
   }
   return std::nullopt;
@@ -130,7 +131,7 @@ std::string describe_folder_error(const std::string& path, const wal::DiskError&
     case EWOULDBLOCK:
       return (error.path.ends_with("/lock") ? "a process on another machine is using this data folder: "
                                             : "another process is using this data folder: ") +
-             path + "; stop that process first, or use a different --data";
+             path + "; stop that process first, or correct --data";
     case ENOLCK:
       return fmt::format(
           "cannot lock the data folder {}: its file system does not support locks; use a different folder, "

@@ -149,9 +149,9 @@ health::NodeObservation NodeReports::observe(const node::MemberStatus& member,
   } else if (!status.writable && !addresses.hides_client_port()) {
     observation.report = probe_node_without_our_data(addresses, status.cluster_id, deadline);
   }
-  // A peer is in contact if it sent a report. `member.healthy` is used only for a peer of an older release,
-  // because on a follower it just means that a connection is open, even if the peer's process hangs.
-  observation.is_in_contact = observation.report || (is_older_release && member.healthy);
+  // A peer is in contact if it answered the request. `member.healthy` is used only for a peer of an older
+  // release, because on a follower it just means that a connection is open, even if the peer's process hangs.
+  observation.is_in_contact = is_older_release ? observation.report || member.healthy : response.has_value();
   if (!observation.report) {
     const std::string& address = is_older_release ? member.client_address : member.peer_address;
     observation.closed_ports.push_back((is_older_release ? "--client " : "--peer ") +

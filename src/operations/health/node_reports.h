@@ -35,8 +35,8 @@ class NodeReports {
 
   // Asks all members in `status` at once, and returns their reports in order of id. Blocks for up to about 2
   // seconds. A member of an older release cannot be asked, so its /metrics and /readyz are read instead.
-  // While this node cannot write, it also reads those of members that do not answer, in order to recognize
-  // running nodes that have lost their data.
+  // While this node cannot write, it also reads the /metrics and /readyz of members that do not answer, in
+  // order to recognize running nodes that have lost their data.
   [[nodiscard]] std::vector<health::NodeObservation> collect(const node::NodeStatus& status) const;
 
  private:

@@ -118,12 +118,11 @@ TEST(DataFolderChecks, ExplainsSystemErrors) {
       << "the message contains the absolute path";
   EXPECT_THAT(error_message("data", ENOTDIR, "data/log"),
               HasSubstr("data: it or one of its parents is not a folder"));
-  EXPECT_EQ(
-      error_message("data", EWOULDBLOCK, "data/log"),
-      "another process is using this data folder: data; stop that process first, or use a different --data");
+  EXPECT_EQ(error_message("data", EWOULDBLOCK, "data/log"),
+            "another process is using this data folder: data; stop that process first, or correct --data");
   EXPECT_EQ(error_message("data", EWOULDBLOCK, "data/log/lock"),
-            "a process on another machine is using this data folder: data; stop that process first, or use a "
-            "different --data");
+            "a process on another machine is using this data folder: data; stop that process first, or "
+            "correct --data");
   EXPECT_THAT(error_message("data", ENOLCK, "data/log/lock"), HasSubstr("does not support locks"));
 }
 
