@@ -22,14 +22,15 @@ std::size_t columns() {
 std::string format_progress_line(std::string_view text, long seconds, std::size_t columns) {
   const std::string time = " ... " + std::to_string(seconds) + " s";
   const std::size_t width = columns > time.size() ? columns - time.size() - 1 : 0;
+  const std::string_view fitting = base::utf8_prefix(text, width);
   if (const auto last_clause = text.rfind("; ");
-      text.size() > width && last_clause != std::string_view::npos) {
+      fitting.size() < text.size() && last_clause != std::string_view::npos) {
     const std::string ending = "..." + std::string(text.substr(last_clause));
     if (ending.size() < width) {
       return std::string(base::utf8_prefix(text, width - ending.size())) + ending + time;
     }
   }
-  return std::string(base::utf8_prefix(text, width)) + time;
+  return std::string(fitting) + time;
 }
 
 Progress::Progress(std::string text, InterruptOptions options)

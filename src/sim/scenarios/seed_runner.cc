@@ -270,7 +270,7 @@ std::uint64_t min_faults_to_fail(const RunOptions& failing) {
   std::uint64_t fails = 1;
   while (fails < failing.max_faults && !fails_with(fails)) {
     passes = fails;
-    fails *= 2;
+    fails = fails > failing.max_faults / 2 ? failing.max_faults : 2 * fails;
   }
   while (fails - passes > 1) {
     const std::uint64_t middle = passes + (fails - passes) / 2;
