@@ -120,8 +120,8 @@ class BackupWriter {
     return done;
   }
 
-  // Returns the source's blobs in the ranges, sorted by id. Each blob's plan depends on whether a listing of
-  // the repository shows its object with the right size.
+  // Returns the source's blobs in the ranges, sorted by id. The plan is to upload a blob that the repository
+  // lacks, and to check an existing object if its size is wrong or this backup makes a full check.
   Result<std::vector<PlannedBlob>> plan_blobs(std::span<const IdRange> ranges) {
     std::vector<PlannedBlob> blobs;
     const auto visited = source_.visit_blobs([&](const base::ReferencedBlob& blob) {

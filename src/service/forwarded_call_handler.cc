@@ -17,8 +17,9 @@ void ForwardedCallHandler::on_call(node::ApiCall call, node::Deadline deadline, 
                       "The leader does not support " + call.method + " as a forwarded call.")));
     return;
   }
-  // A forwarded admin operation is treated as coming from the operator. That is safe because a node accepts
-  // admin operations only on its admin socket, which only the operator can use.
+  // A forwarded admin operation is treated as coming from the operator. Peers are trusted, and a peer
+  // forwards such an operation only if it arrived on that peer's admin socket, which only the operator can
+  // use.
   dispatch_call(state_, *method, call.request.view(),
                 {.authorization = std::move(call.authorization),
                  .deadline = deadline,

@@ -139,10 +139,10 @@ Result<bool> CertificateManager::reload_files(std::int64_t now_unix_s) {
   if (!context) {
     return std::unexpected(options_.chain_file + " with " + options_.key_file + ": " + context.error());
   }
-  // If a certificate is already loaded, reject the new certificate files if their problem is more severe than
-  // the loaded certificate's. Every refresh checks the files again, so a rejected certificate is used once it
-  // has become valid. At startup, accept the files despite any problem, because the cluster may need this
-  // node.
+  // check_files() returns a certificate's worst defect, such as a missing issuer or its expiry. Keep the
+  // loaded certificate if the new files have a worse defect. Every refresh checks the files again, so a
+  // certificate that is not valid yet is loaded once it becomes valid. At startup, accept the files despite
+  // any defect, because the cluster may need this node.
   if (file_credential_) {
     const CertificateProblem new_problem = check_files(*credential, *context, now_unix_s);
     if (new_problem.kind > check_files(*file_credential_, *default_for_clients_, now_unix_s).kind) {

@@ -85,7 +85,8 @@ struct Store {
         erasures(db, format),
         retention(db, format) {}
 
-  // Discards all cached and pending rows, and reloads the state row. Call this after a rollback.
+  // Discards all cached rows, and all new rows that are not written to SQLite yet. Then reloads `state_row`,
+  // which holds global values such as the applied position. Call this after a rollback.
   void reload() {
     clear_lasting_caches();
     reload_except_lasting_caches();

@@ -48,15 +48,15 @@ export class ReadPositions {
     await Promise.all([...this.#inFlight.values()].map(({ done }) => done));
   }
 
-  // Drops this tab's read position for the room or thread. Called when marking a message as unread has moved
-  // the cluster's position back.
+  // Drops this tab's read position for the room `id`, even if the cluster has not confirmed it. Called when a
+  // message in that room is marked as unread.
   forget(id: bigint): void {
     this.#unconfirmed.delete(id);
     if (this.seen.peek().has(id)) this.#keepOnly((other) => other !== id);
   }
 
-  // Drops this tab's read positions that the cluster has confirmed. Called after events were missed, because marking a
-  // message as unread may have moved the cluster's positions back in the meantime.
+  // Drops this tab's read positions that the cluster has confirmed. Called if marking a message as unread may
+  // have moved one of them back, but the tab does not know which one, for example after it has missed events.
   forgetConfirmed(): void {
     this.#keepOnly((id) => this.#unconfirmed.has(id));
   }
