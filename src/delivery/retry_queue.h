@@ -111,9 +111,9 @@ class RetryQueue {
   const Limits* limits_;
   std::vector<Entry> entries_;  // In order of arrival.
   bool is_paused_ = false;
-  // The notices that were queued just before a pause, and whose last message is after `scanned_`. The
-  // positions after `scanned_` are scanned again when the pause ends, and this list keeps those messages from
-  // being pushed twice.
+  // When the queue fills, `scanned_` stops just before the first notice that did not fit. A notice that did
+  // fit can cover several messages, some of them after `scanned_`. This list holds such notices, so that the
+  // scan after the pause does not queue their messages again.
   std::vector<chat::Notice> taken_ahead_;
 
   // The receiver's version when the current attempt began, so that end_attempt() can detect that the receiver

@@ -312,7 +312,8 @@ class Setup(ProgramTest):
         self.set_up(second, "--join", self.invite())
         old_ca = (tls / "authority.crt").read_text()
         obstacle = second.folder / "tls/authority.part-1"
-        # The CA rotation's last step deletes files with such names. It fails on this folder, so node 2 cannot finish.
+        # The last step of a CA rotation deletes the files `authority.part-*`. A directory with such a name makes that
+        # deletion fail, so node 2 cannot finish.
         obstacle.mkdir()
         with subprocess.Popen([BUILD / "parley", "cluster", "rotate-ca", "--data", self.first.data], stdout=subprocess.DEVNULL,
                               stderr=subprocess.DEVNULL) as rotation:

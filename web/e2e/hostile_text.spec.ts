@@ -73,7 +73,7 @@ test('hostile text stays text wherever it is shown', async ({ open, person, clus
   await expectOnlyText(chat.message('A quote'));
   await expectOnlyText(page.locator('.described-link'));
   await expectOnlyText(page.locator('.bar-sub'));
-  // Repeat the typing report until the indicator is seen, because a report may be lost and the indicator
+  // Repeat the typing notice until the indicator is seen, because a notice may be lost and the indicator
   // expires.
   await expect(async () => {
     await eve.sendTyping(roomId);

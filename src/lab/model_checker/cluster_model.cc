@@ -161,7 +161,7 @@ std::expected<ClusterState, Problem> ClusterModel::take(const ClusterState& befo
 }
 
 // Simplifies a message in the receiver's inbox, so that the search has fewer distinct states. `term` is the
-// result of open_term(), not the term of the message or the receiver. Returns:
+// lowest term in which the search still explores steps (see open_term()). Returns:
 // - `id`, if the message still matters;
 // - one fixed message per sender and receiver, if the message is an append or heartbeat of a past term;
 // - nullopt, if the message can be dropped.

@@ -32,7 +32,7 @@ class Nemesis {
           const NemesisOptions& options);
 
   void start();
-  // Stops injecting faults. Most faults that are active then last until they are healed.
+  // Stops injecting faults. Most active faults remain until heal_only_majority() or heal_all() ends them.
   void stop() {
     has_stopped_ = true;
     restorer_.stop();

@@ -333,10 +333,11 @@ TEST_F(ApplierTest, StaleReadOfRebuiltStateRequiresPreviouslyCommittedPosition) 
   EXPECT_EQ(stale_read_min_position(), 101U);
 }
 
-// 1. Entries 96 to 100 are published, but are lost from the state because the commit fails.
-// 2. A new state is rebuilt in its place, but fails at entry 60.
-// 3. The first file is put back. The Applier must replay entries 96 to 100 without publishing them again, and
-//    must publish entry 101, which arrived in the meantime.
+// 1. The events of entries 96 to 100 are sent to the watches, but the SQLite commit fails, so the state lacks
+//    those entries.
+// 2. The state file is moved away, and a rebuild from the log fails at entry 60.
+// 3. The original state file is put back. The Applier must apply entries 96 to 100 again without repeating
+//    their events, and must send the event of entry 101, which arrived in the meantime.
 TEST_F(ApplierTest, RestoredStateCatchesUpWithoutPublishingEventsTwice) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, 95);

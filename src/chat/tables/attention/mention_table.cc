@@ -19,8 +19,8 @@ std::vector<AccountId> StoredMentions::accounts() const {
 }
 
 // The encoding starts with the list of mentioned account ids, in which a none id stands for @all. State
-// format 5 added `all_added_at` and `here`. These follow only if they are set, so that commands of older
-// formats store the same bytes as in older releases.
+// format 5 added two trailing fields: `all_added_at` is written if either field is set, and `here` follows
+// if it is set. Commands of older formats set neither, so they store the same bytes as in older releases.
 std::string StoredMentions::encode() const {
   std::vector<AccountId> ids = named;
   if (all) {
