@@ -32,7 +32,7 @@ CheckResult make_finding(Health health, std::string description, std::string rem
 // of the voters is running with this cluster's data, because that command would split a working cluster.
 std::string remedy_for_no_writes(const std::vector<NodeObservation>& nodes) {
   const auto lacks_data = [](const NodeObservation& node) {
-    return node.report && (node.report->is_in_other_cluster || node.report->has_no_cluster);
+    return node.report && node.report->lacks_our_data();
   };
   const auto is_running = [&](const NodeObservation& node) {
     return node.report ? !lacks_data(node) : node.is_in_contact;

@@ -39,6 +39,8 @@ struct NodeReport {
   bool accepts_plaintext = false;  // The node accepts connections without TLS from other machines.
   // Copies of old data that the node never purges, as paths relative to its data folder.
   std::vector<std::string> set_aside_copies{};
+
+  [[nodiscard]] bool lacks_our_data() const { return has_no_cluster || is_in_other_cluster; }
 };
 
 // Returns the report's problems as one line. A problem such as "no leader" is omitted if another problem

@@ -84,7 +84,7 @@ std::optional<health::NodeReport> probe_node_without_our_data(
     const health::NodeAddresses& addresses, const base::ClusterId& cluster_id,
     std::chrono::steady_clock::time_point deadline) {
   auto report = health::probe_node(addresses, base::to_string(cluster_id), deadline);
-  return report && (report->has_no_cluster || report->is_in_other_cluster) ? report : std::nullopt;
+  return report && report->lacks_our_data() ? report : std::nullopt;
 }
 
 std::string own_web_app_host(const node::NodeStatus& status) {
