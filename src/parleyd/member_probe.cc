@@ -93,8 +93,8 @@ ProbedMember probe_member(const raft::Member& member, const StoredState& stored,
     const bool responds = base::find_metric(metrics, "parley_term") || peer_port_responds(*peer);
     probed.state = responds ? MemberState::unidentified : MemberState::unreachable;
   } else if (base::find_metric_label(metrics, "parley_cluster_info") != stored.cluster_id) {
-    probed.state = MemberState::other_cluster;
-    probed.runs_other_chat = base::find_metric(metrics, "parley_writable") == 1;
+    const bool is_writable = base::find_metric(metrics, "parley_writable") == 1;
+    probed.state = is_writable ? MemberState::other_cluster : MemberState::without_our_data;
   } else {
     probed.state = MemberState::running;
     probed.accepts_writes = base::find_metric(metrics, "parley_writable") == 1;

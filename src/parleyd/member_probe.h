@@ -15,8 +15,10 @@
 namespace parley::parleyd {
 
 enum class MemberState : std::uint8_t {
-  unreachable,    // The member does not respond, or its address is unknown.
-  other_cluster,  // The node at the member's address has been wiped or belongs to another cluster.
+  unreachable,  // The member does not respond, or its address is unknown.
+  // The node at the member's address has been wiped, or belongs to another cluster that accepts no writes.
+  without_our_data,
+  other_cluster,  // The node at the member's address belongs to another cluster, which accepts writes.
   // The member responds, but its cluster is unknown. For example, a firewall blocks the client port, or the
   // member runs a release before 0.1.3, whose metrics lack the cluster id.
   unidentified,
@@ -27,7 +29,6 @@ struct ProbedMember {
   raft::Member member;
   std::string peer_address;  // Empty if unknown.
   MemberState state = MemberState::unreachable;
-  bool runs_other_chat = false;  // The state is `other_cluster`, and that cluster accepts writes.
   // The remaining fields are set only for a running member.
   bool accepts_writes = false;
   bool is_healthy = false;    // The member is ready, reports no problem and has all files.

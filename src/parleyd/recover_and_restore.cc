@@ -74,9 +74,10 @@ std::string describe_probed(const ProbedMember& other, std::uint64_t applied_her
   switch (other.state) {
     case MemberState::unreachable:
       return at + " does not respond";
+    case MemberState::without_our_data:
+      return at + " no longer has this cluster's data";
     case MemberState::other_cluster:
-      return at + (other.runs_other_chat ? " belongs to another cluster, which accepts writes"
-                                         : " no longer has this cluster's data");
+      return at + " belongs to another cluster, which accepts writes";
     case MemberState::unidentified:
       return at + " responds, but did not report its cluster id";
     case MemberState::running:
@@ -111,16 +112,17 @@ bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
         "changed.\n");
     return false;
   }
-  if (!probe->has_majority()) {
-    if (std::ranges::none_of(probe->others, &ProbedMember::runs_other_chat)) {
-      return true;
-    }
+  if (!probe->has_majority() &&
+      std::ranges::count(probe->others, MemberState::other_cluster, &ProbedMember::state) > 0) {
     fmt::print(stderr,
                "--recover-alone: a former member is running another cluster. If that cluster is this chat "
                "after a recovery or a restore, a second recovery would split the chat in two, so let this "
                "node join that cluster instead; see \"Recover from a disaster\" in the manual. Otherwise "
                "stop that member or add --force.\nNothing was changed.\n");
     return false;
+  }
+  if (!probe->has_majority()) {
+    return true;
   }
   if (std::ranges::none_of(probe->others, &ProbedMember::accepts_writes) &&
       std::ranges::count(probe->others, MemberState::unidentified, &ProbedMember::state) > 0) {
