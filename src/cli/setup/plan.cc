@@ -255,9 +255,9 @@ class SettingsPlanner {
     if (port.empty() && is_first_setup_ && !has("redirect-http")) {
       port = value_of(request_.shared.values, "redirect-http");
     }
-    // With ACME, parleyd opens the redirect port on all addresses by default. That is wrong for a web app
-    // that listens only on loopback. So on a first setup, or when ACME is being turned on, the port defaults
-    // to off for such a web app.
+    // With ACME, parleyd opens the redirect port on all addresses by default. If the web app listens only on
+    // loopback, the operator does not expect a public port. So setup turns the port off in that case, but
+    // only on a first setup or when it turns ACME on.
     const base::Address http = listen_address_of(plan_.settings, "http");
     if (port.empty() && is_turned_on(plan_.settings, "acme") && !has("redirect-http") && http.is_loopback() &&
         (is_first_setup_ || !is_turned_on(machine_.settings, "acme"))) {

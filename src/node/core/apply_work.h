@@ -25,7 +25,7 @@ struct CopyState {
   std::uint64_t id = 0;
   std::string file;
 };
-// Tells the apply thread to stop using the state, whose hash differed from the majority's at `hashed_at`
+// Makes the apply thread stop using the state, whose hash differed from the majority's at `hashed_at`
 // (rule 13).
 struct QuarantineState {
   base::Position hashed_at;

@@ -56,12 +56,12 @@ export function isComposingInput({
   return isComposing || keyCode === kInputMethodKeyCode;
 }
 
-// An on-screen keyboard has no Shift-Enter, so there Enter inserts a line break and the button sends. Touch
-// devices are detected by a coarse primary pointer, because phones report any-pointer and any-hover
-// unreliably. Ctrl-Enter and Cmd-Enter send on every device. The composer also passes true for the `isTouch`
-// parameter of enterAction() inside an unclosed code block, where Enter must not send either.
 export type EnterAction = 'send' | 'new_line' | 'nothing';
 
+// An on-screen keyboard has no Shift-Enter, so if `isTouch` is true, Enter inserts a line break and the button
+// sends. Ctrl-Enter and Cmd-Enter send on every device. The composer also sets `isTouch` inside an unclosed code
+// block, where Enter must not send either. Touch devices are detected by a coarse primary pointer, because
+// phones report any-pointer and any-hover unreliably.
 export function enterAction(
   event: {
     readonly isComposing: boolean;
