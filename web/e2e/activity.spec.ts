@@ -1,4 +1,4 @@
-// Tests what a user who returns to many unread messages does: using Activity, the sidebar, the notification
+// Follows a user who returns to many unread messages, and who uses Activity, the sidebar, the notification
 // preferences and search.
 import type { Locator } from '@playwright/test';
 

@@ -94,8 +94,8 @@ test('a reply in a direct conversation stays in its thread, and is not missed', 
   await expect(page).toHaveTitle('Parley');
 });
 
-// The fixture fails a test on an unexpected 404. This test therefore also checks that looking up the unknown
-// room "#nonsense" causes no such response.
+// The `consoles` fixture fails a test on an unexpected 404. This test therefore also checks that looking up
+// the unknown room "#nonsense" causes no such response.
 test("a room's preview loads pictures and files, and an unknown #word stays text", async ({
   open,
   person,

@@ -84,7 +84,7 @@ test('the composer helps with code, tables, emoji, rooms and mentions', async ({
 
   await test.step('a typing notice moves nothing', async () => {
     const before = await composer.boundingBox();
-    // Repeat the typing report until the indicator is seen, because a report may be lost and the indicator
+    // Repeat the typing notice until the indicator is seen, because a notice may be lost and the indicator
     // expires.
     await expect(async () => {
       await ann.sendTyping(roomId);

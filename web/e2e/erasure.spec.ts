@@ -141,7 +141,8 @@ test("a room's old messages expire, and then the room is deleted", async ({
   await fill(manage, 'Search rooms', room);
   await press(manage, 'Change…');
   await limitTo('36500');
-  await admin.client(AdminService).setRetention({ days: 0 }); // Other tests share this cluster.
+  // Remove the chat's retention period again, because other tests share this cluster.
+  await admin.client(AdminService).setRetention({ days: 0 });
   await press(manage, 'Retention…');
   await limitTo('30');
   await expectAccessible(manage);

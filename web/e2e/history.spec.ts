@@ -33,8 +33,8 @@ async function climb(chat: ChatPage): Promise<Climb> {
       for (const element of shown) seen.add(element.querySelector('.body')?.textContent ?? '');
       mostShown = Math.max(mostShown, shown.length);
     };
-    // Measure from the top of the list and not of the window, because the web app keeps a message still only
-    // relative to the list.
+    // Measure from the top of the list and not of the window, because the web app preserves only a message's
+    // position relative to the list.
     const topOf = (element: Element): number =>
       element.getBoundingClientRect().top - log.getBoundingClientRect().top;
     const isStart = (): boolean => log.textContent.includes('This is the beginning of your conversation');
@@ -78,7 +78,7 @@ test('with 3,000 messages at most 300 are rendered, and loading older ones does 
   );
   await ben.sendMany(ann.name, bodies);
   const chat = await open({ as: ann });
-  // With marking as read off, the conversation opens at its end.
+  // Switch off "Mark messages as read", so that the conversation opens at its end.
   await (await chat.openSettings()).getByRole('checkbox', { name: /^Mark messages/ }).uncheck();
   await chat.page.keyboard.press('Escape');
   await chat.open(ben.name);

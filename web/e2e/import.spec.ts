@@ -20,8 +20,8 @@ function writeExport(folder: string, first: string, second: string, room: string
       { user: 'U2', ts: '1600000000.1', text: 'Is it *ready*?' },
       { user: 'U1', ts: '1600000001.1', thread_ts: '1600000000.1', text: 'Almost' },
     ],
-    // This conversation is the newest, so it is imported last. The web app must therefore show it without
-    // the help of a later event that happens to reload the conversation list.
+    // This conversation has the newest message, so it is imported last. The test thus checks that the web app
+    // shows a conversation even if no later event reloads the conversation list.
     'D1/2020-09-13.json': [{ user: 'U2', ts: '1600000002.1', text: 'Old greetings' }],
   };
   for (const [name, content] of Object.entries(files)) {

@@ -37,8 +37,8 @@ const press = (within: Page | Locator, name: string): Promise<void> =>
 const choose = (within: Locator, name: string): Promise<void> =>
   within.getByRole('radio', { name, exact: true }).click();
 
-// Runs in the service worker. A browser lets the worker open a window only after a real click, which no test can make
-// on a notification. So this dispatches the event, and returns the URL that the worker asks to open.
+// Runs in the service worker. A browser lets the worker open a window only after a real click, and a test cannot click
+// a notification. So this script dispatches the click event, and returns the URL that the worker asks to open.
 const kClickNotification = `new Promise(async (resolve) => {
   clients.openWindow = async (url) => resolve(url);
   const [notification] = await registration.getNotifications();

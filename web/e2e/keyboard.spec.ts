@@ -139,7 +139,7 @@ test('a room can be joined by keyboard, and the arrows move on from a link in a 
 
 test('Alt-Shift-arrows follow the order of the sidebar', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
-  // By name, the favorite would be the last room. The sidebar lists it first.
+  // The room "plums" is last by name, but the sidebar lists it first because it is a favorite.
   for (const name of ['apples', 'melons', 'plums']) {
     const conversationId = await ben.makeRoom(name, [ann]);
     await ben.post(conversationId, `fresh ${name}`);

@@ -14,7 +14,7 @@ test('a growing composer hides no new message, and does not move older ones', as
   const chat = await open({ as: ann, ...kPhone });
   const { page, composer } = chat;
   const log = chat.log();
-  // Waits for a painted frame first, because the list corrects its position just before that.
+  // Waits for a frame before it measures, because the list corrects its scroll position just before a paint.
   const distanceFromEnd = (): Promise<number> =>
     log.evaluate(async (list) => {
       await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));

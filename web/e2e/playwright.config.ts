@@ -1,5 +1,5 @@
-// Runs the web app in Debian's Chromium against real clusters. Use `npm run e2e`, or `npm run e2e -- -g
-// "NAME"` for one test.
+// Runs the web app in Debian's Chromium against real clusters. Use `npm run e2e`, or
+// `npm run e2e -- -g "NAME"` for one test.
 import { defineConfig } from '@playwright/test';
 
 // Generous enough for a busy machine, so that a timeout indicates a real failure.

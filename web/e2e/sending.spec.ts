@@ -35,7 +35,7 @@ for (const viewport of [
     await chat.send('first');
     await chat.expectCommitted('first');
     const heights = await watchHeights(chat);
-    // Use lengths near the end of a line, where one more pixel would cause a wrap.
+    // Use texts that almost fill a line, so that one more pixel could make them wrap.
     const bodies = Array.from(
       { length: 12 },
       (_, index) => `${'wide words '.repeat(2)}${'i'.repeat(index * 2 + 1)}`,

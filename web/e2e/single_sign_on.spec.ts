@@ -101,7 +101,8 @@ test('a replayed code is refused', async ({ open }) => {
   await page.goto((await callback).url());
   await expectRefused(chat, /already used/);
 
-  // The web app has refused that replay by itself, so repeat its call to reach the node.
+  // The web app has refused that replay without asking a node. To test the node too, repeat the FinishSso
+  // call of the first login.
   const replay = await page.request.fetch(await finish);
   expect([replay.ok(), await replay.text()]).toEqual([false, expect.stringContaining('used already')]);
 });

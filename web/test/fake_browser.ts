@@ -58,7 +58,7 @@ export class FakeBrowser {
     return new Tab(this, origin);
   }
 
-  // The number of nodes that the tabs have stored in localStorage.
+  // The number of node addresses that the tabs have stored in localStorage.
   get knownNodes(): number {
     return (JSON.parse(this.values.get('parley.nodes') ?? '[]') as string[]).length;
   }

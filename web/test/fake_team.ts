@@ -175,8 +175,8 @@ export class FakeTeam {
     return { items, nextPageToken: end < all.length ? String(end) : '' };
   }
 
-  // Marks as read the items that `messageIds` names, and the items up to `upTo`. Of the latter, one call
-  // marks at most two, so that a test needs only a few items to make the app repeat the call.
+  // Marks as read the items in `messageIds`, except those of threads, and at most two of the items up to
+  // `upTo`. With this low limit, a test needs only a few items to make the app repeat the call.
   markActivityRead(me: Account, { messageIds, upTo }: api.MarkActivityReadRequest) {
     const unread = this.of(me).items.filter((item) => item.unread);
     const older = unread.filter(({ orderId }) => orderId <= upTo);

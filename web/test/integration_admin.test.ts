@@ -22,7 +22,8 @@ const kHook: HookSettings = {
   mentionsOnly: true,
 };
 
-// Returns the admin's interface to a cluster that has ci-bot in #ops, and the list of the writes that it receives.
+// Returns an IntegrationAdmin for a fake cluster that has ci-bot in #ops, and a list that collects the writes which
+// that cluster receives.
 function adminWith(overrides: Partial<ServiceImpl<typeof IntegrationService>> = {}) {
   const writes: unknown[] = [];
   const record =

@@ -140,7 +140,7 @@ test('a response from before a deletion leaves the lists unchanged, and is reque
   cluster.markReadBy('alice', [one!.id]);
   await until(() => tab.app.totalUnread.value === 2);
   const stop = timeline.messages.subscribe((messages) => {
-    // Fail over when the event has arrived, but before the reload that it triggers.
+    // Fail over when the deletion event has arrived, but before the reload that it triggers.
     if (messages.length === 2 && cluster.node(0).writable) failOverToLaggingNode();
   });
   cluster.deleteBy('alice', [three!.id]);
@@ -162,7 +162,8 @@ test('a conversation that is loaded from a restored cluster before the resync dr
   cluster.position += 1_000n;
   cluster.sendFrom('bob', 'alice', 'lost');
   await until(() => bodies(timeline).includes('lost'));
-  // Hold back the new stream, so that the feed still has the old cluster's events during the refresh.
+  // Hold back the new watch, so that the tab's EventFeed still has the old cluster's events during the
+  // refresh.
   let isHeld = true;
   cluster.onCall = (_, name) => (name === 'watch' ? until(() => !isHeld) : undefined);
   cluster.change(() => {
@@ -185,8 +186,8 @@ const manyConversations = (): string[] => {
     cluster.addPerson(name);
     for (const body of ['first', 'second']) cluster.sendFrom(name, 'alice', body);
   }
-  // Mark the messages as read. The model loads all unread conversations at once, so nothing would be left for a second
-  // page.
+  // Mark the messages as read. Otherwise nothing would be left for a second page, because the model loads all unread
+  // conversations at once.
   cluster.markReadBy(
     'alice',
     cluster.messages.map(({ id }) => id),
@@ -255,7 +256,8 @@ test('older messages from a lagging node are corrected when the cluster recovers
   expect(newest.length).toBe(1);
 });
 
-// Creates a fake feed that has all events after `from`, and a fake reader that returns `answer.value`.
+// Creates a fake EventFeed that has all events after position `known.from`, and a fake ClusterReader that
+// returns `answer.value`.
 const makeFakes = () => {
   const known = { from: 100n, lastDiscarded: 0n, events: [] as WatchResponse[] };
   const answer: { value: unknown } = { value: undefined };

@@ -42,7 +42,7 @@ beforeEach(async () => {
   vi.useFakeTimers();
   const ignore = () => undefined;
   const platform = { onOnlineChange: () => ignore, isOnline: () => true } as unknown as Platform;
-  // The tab is not the leader, so the feed opens no stream.
+  // The tab is not the leader tab, so the feed opens no stream.
   const tabs = { listen: ignore, post: ignore, isLeader: signal(false) } as unknown as TabGroup;
   const handler = { onEvent: (event: api.WatchResponse) => onEvent(event), reload: ignore };
   feed = new EventFeed(platform, caller, tabs, handler as unknown as FeedHandler, ignore);

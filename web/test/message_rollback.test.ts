@@ -1,6 +1,6 @@
-// Tests that a lagging node cannot roll back the main window or an excerpt, which holds the messages around
-// the target of a jump. One fake node plays both the lagging and the up-to-date nodes, so that a test decides
-// how current each response is.
+// Tests that a lagging node cannot roll back a timeline's main window, which holds its newest messages, or an
+// excerpt, which holds the messages around the target of a jump. One fake node plays both the lagging and the
+// up-to-date nodes, so that a test decides how current each response is.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { ConversationTimeline } from '../src/model/messages/timeline';
@@ -24,7 +24,7 @@ async function refreshFrom(position: bigint | undefined): Promise<void> {
   await timeline.refresh();
 }
 
-// Forces a resync, which empties the feed's buffer of events. The node then lags.
+// Forces a resync, which makes the tab discard its buffered events. The node then lags.
 async function resync(): Promise<void> {
   const node = cluster.node(0);
   cluster.change(() => (node.state = 'down'));
@@ -93,7 +93,7 @@ test('an excerpt is not rolled back after it is merged into the main window', as
   expect(bodies(timeline)).not.toContain('910');
 });
 
-// In the next two tests, the refresh asks for enough messages to extend the main window beyond the excerpt.
+// The refresh loads so many messages that the main window then covers the excerpt.
 test('a merge with a main window that covers the excerpt keeps the shown messages', async () => {
   answerFrom(undefined);
   await timeline.jumpTo(ids[700]!);
@@ -175,7 +175,8 @@ test('the newer pages of a reload are not rolled back', async () => {
 
 test('an event that was applied to the main window after a gap is not rolled back', async () => {
   const beforeEvent = cluster.position;
-  // Hold back all reloads, so that the main window still has its gap when the event arrives.
+  // Hold back all reloads, so that the main window still lacks the messages after number 990 when the
+  // deletion event arrives.
   let isHeld = true;
   cluster.onCall = (_, name) => (name === 'listMessages' ? until(() => !isHeld) : undefined);
   answerFrom(undefined);

@@ -1,4 +1,4 @@
-// Sending while IndexedDB is closed, cleared, unavailable or full.
+// Tests of sending while IndexedDB is closed, cleared, unavailable or full.
 import { File as NodeFile } from 'node:buffer';
 
 import { forceCloseDatabase } from 'fake-indexeddb';

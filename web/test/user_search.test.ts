@@ -13,7 +13,8 @@ const crowd = Array.from({ length: 10_000 }, (_, number) =>
   ),
 ).sort();
 
-// Responds like a node: in pages, sorted by name, and only to globs of at most 64 characters.
+// Sets up a search of `names` with a fake ClusterReader. Like a node, that reader returns pages of accounts
+// sorted by name, and accepts only globs of at most 64 characters.
 const lookFor = (names: readonly string[]) => {
   const asked: string[] = [];
   const reader = {

@@ -100,9 +100,8 @@ export class Cluster {
     );
   }
 
-  // Makes the proxies drop one reply (see loseOneReply() in lossy_proxy.ts). It arms the proxies of all
-  // nodes, because after a slow response the web app may have switched from the node that served it to
-  // another.
+  // Makes the proxies drop one response (see loseOneReply() in lossy_proxy.ts). The proxies of all nodes
+  // watch for the request, because the web app may have switched to another node after a slow response.
   loseOneReply(needle: string, options: { hold?: boolean } = {}): LostReply {
     const proxies = this.nodes.flatMap(({ proxy }) => proxy ?? []);
     if (proxies.length === 0) throw new Error('this cluster has no proxies');

@@ -1,7 +1,8 @@
 // Reads the notifications that the browser shows.
 
 // Chromium stores a notification before it displays it. A call of getNotifications() between those two steps deletes
-// the stored notification. This script therefore lets the reader wait until showNotification() has finished.
+// the stored notification. This script therefore defines readNotifications(), which waits until showNotification() has
+// finished.
 const kInstallReader = `{
   const { prototype } = ServiceWorkerRegistration;
   const { showNotification } = prototype;

@@ -63,7 +63,7 @@ function rewrite(
 }
 
 export class OidcProvider {
-  identity: Identity = { sub: '', preferred_username: '' }; // Who logs in next.
+  identity: Identity = { sub: '', preferred_username: '' }; // The identity that logs in next.
   tokenChange: TokenChange | undefined;
   private readonly folder = mkdtempSync(join(tmpdir(), 'parley-e2e-'));
   private readonly pem = createLoopbackCertificate(this.folder);
@@ -130,7 +130,7 @@ export class OidcProvider {
       identity: { sub: accountId },
     } = this;
     const { pathname, search } = new URL(request.url!, this.issuer);
-    // Without its session cookie, the provider shows the login page every time.
+    // Remove the provider's session cookie, so that the provider shows its login page every time.
     request.headers.cookie = request.headers.cookie?.replace(/\b_session[^;]*/gu, '');
     if (pathname === '/favicon.ico') {
       response.end();

@@ -1,4 +1,4 @@
-// Renders the web app in a prepared state, chosen by /?scene=NAME.
+// Renders the web app in a prepared state, which the URL chooses with ?scene=NAME.
 import { render } from 'preact';
 import type { ConversationRow } from '../../src/model/contract/app';
 import type { ShownMessage } from '../../src/model/contract/messages';

@@ -28,8 +28,7 @@ async function show(name: string): Promise<void> {
     </ViewContext.Provider>,
     document.body,
   );
-  // Wait until the message is fully drawn. Effects run after the first frame, and syntax highlighting needs
-  // two more frames.
+  // Wait for four frames, because effects such as syntax highlighting start only after the first frame.
   for (let frame = 0; frame < 4; frame += 1) await new Promise(requestAnimationFrame);
 }
 
