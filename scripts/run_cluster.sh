@@ -41,7 +41,7 @@ first_free_port() {
 }
 
 # Prints the start of a block of 100 ports in which the client and peer ports of all nine possible nodes are free.
-# The whole block must be free, because a single free port may belong to a stopped node of another cluster. The other
+# All 18 ports must be free, because a single free port may belong to a stopped node of another cluster. The other
 # nodes of that cluster keep dialling the port, and would reach one of our nodes.
 first_free_port_block() {
   local first offset

@@ -185,7 +185,7 @@ soak_steady() { run_python_soak stable_leader "$@"; }
 # ---- Operations
 
 # release_commit [VERSION|COMMIT]: prints the git commit that the argument stands for:
-# - For a version listed in docs/releases.md, the commit of that release. The default is the last one listed.
+# - For a version that docs/releases.md lists with a single commit, that commit. The default is the last such version.
 # - For a version that ends in "+gCOMMIT", that commit.
 # - Any other argument is treated as a commit.
 release_commit() {
@@ -206,7 +206,6 @@ build_release() {
     (cd "$folder" && cmake --preset release >/dev/null && ninja -C build/release -j "$CPU_COUNT" parleyd)
   fi
 }
-# Tests an upgrade from an older release.
 soak_upgrade() {
   local commit
   commit=$(release_commit "${1:-}")
@@ -215,8 +214,9 @@ soak_upgrade() {
 }
 
 # The earlier releases that `./dev soak replay` builds, as COMMIT:FORMAT with the newest state format of each. The
-# commits are those in docs/releases.md, with two exceptions: bc351cd stands for the series 0.3, whose last commit does
-# not compile, and 031b96a stands for the series 0.7. The releases before state format 2 compute no state hash.
+# commits are those in docs/releases.md, with two exceptions: bc351cd stands for the 0.3 releases, whose last commit
+# does not compile, and 031b96a stands for the 0.7 releases. The releases before state format 2 are left out, because
+# they compute no state hash.
 replayed_releases=(50be34e:2 91f5c07:3 d3f51be:4 bc351cd:5 58b8e8a:6 348f67e:7 27df334:8 031b96a:9)
 
 # build_replay_program COMMIT: compiles replay_log.cc against the state machine of an older release, in

@@ -29,7 +29,7 @@ from typing import Self
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests/support"))
 from local_cluster import Cluster, memory_mib  # noqa: E402
 
-Figures = dict[str, float]  # The measurements of one step, by name.
+Figures = dict[str, float]  # The measurements of one step (an interval of --step-seconds), by name.
 
 MIB = 1 << 20
 MILLION = 1_000_000
@@ -39,7 +39,7 @@ PRINTED_LINES = 12
 MAX_MEMORY_MIB = 200 * MILLION / MIB
 # The limit allows for some growth, because a node keeps 1 MiB of page checksums for each GiB of its state.
 MAX_TREND_MIB_PER_HOUR = 20
-MAX_STATE_WAL_MIB = 128 + 32  # The WAL size at which a node waits for a checkpoint, plus one large transaction.
+MAX_STATE_WAL_MIB = 128 + 32  # The size of SQLite's WAL that forces a checkpoint, plus one large transaction.
 CHARTS = [("log_mib", "log, MiB"), ("state_mib", "state, MiB"), ("memory_mib", "memory, MiB"), ("p99_ms", "p99, ms")]
 
 
@@ -144,7 +144,7 @@ def reading(cluster: Cluster, clients: int) -> Iterator[None]:
 
 @contextlib.contextmanager
 def watching_wal_sizes(cluster: Cluster) -> Iterator[Figures]:
-    """Yields the largest sizes so far, in MiB, of the WAL files of any node's state and search index.
+    """Yields the largest sizes so far, in MiB, of SQLite's WAL files for any node's state and search index.
 
     A node shrinks a large WAL at once, so the sizes are sampled far more often than the other figures.
     """
@@ -168,7 +168,7 @@ def watching_wal_sizes(cluster: Cluster) -> Iterator[Figures]:
 
 
 def run_for_minutes(cluster: Cluster, minutes: float, step_s: int, readers: int) -> bool:
-    """Returns whether the memory and the WAL have stayed within their limits."""
+    """Returns whether the nodes' memory and SQLite's WAL for the state have stayed within their limits."""
     steps: list[Figures] = []
     steps_per_line = max(1, round(minutes * 60 / step_s / PRINTED_LINES))
     with Load(cluster, step_s) as load, reading(cluster, readers) if readers else contextlib.nullcontext(), \

@@ -59,7 +59,7 @@ bool fill_inbox(load::LoadGenerator& load, const std::string& name, std::size_t 
 }
 
 // Stops the load, and prints how long the rest of the deletion takes and how many commands it needs. The
-// count includes the sends that were still in flight. Returns false if the starting position is unknown.
+// count includes the sends that were still in flight. Returns false if the first status request fails.
 bool measure_remaining_sweep(client::Client& client, load::LoadGenerator& load) {
   const auto applied = [&client] { return load::query_leader(client).value_or(load::LeaderInfo()).applied; };
   const Clock::time_point start = Clock::now();

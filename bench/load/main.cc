@@ -104,9 +104,10 @@ void measure_throughput(const Flags& flags, std::size_t clients, const TestBed& 
   std::fflush(stdout);
 }
 
-// Runs the load until the cluster has recovered from a failure or kTimeout has passed, and returns the
-// longest gap. Each client has one send in flight, which may have been committed before the failure. With
-// fewer than 1,000 clients, 1,000 acknowledgements therefore prove that new sends succeed.
+// Runs the load after a failure until 1,000 sends are acknowledged or kTimeout has passed, and returns the
+// longest gap. The first acknowledgements do not prove that the cluster has recovered, because each client
+// has one send in flight that may have been committed before the failure. With fewer than 1,000 clients, some
+// of the 1,000 sends must be new.
 std::chrono::nanoseconds measure_gap(load::LoadGenerator& load) {
   const Clock::time_point start = Clock::now();
   load::LoadStats stats(start);

@@ -28,7 +28,8 @@ class DistantCluster:
     def __init__(self, parleyd: Path, round_trip_ms: int, stack: ExitStack) -> None:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="parley-distance-")))
         self.client, self.http, peer = ({node: free_port() for node in NODES} for _ in range(3))
-        # A node sends only on the connections that it has opened, so each relay adds half of the round trip.
+        # A relay delays only the bytes that travel to its node. A node sends only on the connections that it has
+        # opened, so a message and its reply each pass through one relay, which adds half of the round trip.
         advertised = {node: stack.enter_context(DelayedLink(port, round_trip_ms / 2_000)).address if round_trip_ms
                       else f"127.0.0.1:{port}" for node, port in peer.items()}
         self.processes = stack.enter_context(clusters.Processes(folder))

@@ -105,7 +105,7 @@ double cpu_us(const std::vector<pid_t>& processes) {
 }
 
 // Returns the CPU time of this process in microseconds. The clock ticks that /proc reports would be too
-// coarse, because the lean client uses very little CPU time.
+// coarse, because the lean gRPC client (lean_grpc_target.h) uses very little CPU time.
 double own_cpu_us() { return static_cast<double>(std::clock()) * 1e6 / CLOCKS_PER_SEC; }
 
 // Runs one load and prints its result. Returns an error message on failure.

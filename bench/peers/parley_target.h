@@ -1,5 +1,6 @@
 // The Target for Parley. A write is a SendMessage or SendMessages call from the client's account to random
-// accounts. A read lists the newest messages of the client's conversation with the next account.
+// accounts. A read lists the newest messages between the client's account and the account that follows it in
+// the list of registered accounts.
 #pragma once
 
 #include <cstddef>

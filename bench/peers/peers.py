@@ -149,8 +149,8 @@ class LoadGenerator:
 
 
 def pairs(everyone: list[Contestant]) -> list[tuple[str, str]]:
-    """Returns the numerator and denominator of each ratio: each Parley build to the first one, and to each other
-    system.
+    """Returns the numerator and denominator of each ratio. Each later Parley build is compared with the first build,
+    and every build with etcd and RabbitMQ, if they run.
     """
     parleys = [one.name for one in everyone if one.product == "parley"]
     peers = [one.name for one in everyone if one.product != "parley"]

@@ -35,7 +35,8 @@ class Target {
 
 enum class Operation : std::uint8_t { write, read };
 
-// The implementation of gRPC that the clients of Parley and etcd use.
+// The implementation of gRPC that the clients of Parley and etcd use. `lean` is built directly on libnghttp2,
+// and `stock` is gRPC's own C++ client.
 enum class GrpcClient : std::uint8_t { lean, stock };
 
 // The number of messages, or of keys, that one read returns.

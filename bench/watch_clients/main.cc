@@ -6,7 +6,8 @@
 //                             messages since the start and HEARTBEATS heartbeats since this command. Then,
 //                             or after a minute at most, prints the totals as one line of JSON
 //
-// A watch is "served" if it is open and has received a response.
+// DESTINATION names a room or a recipient (see watcher.h). A watch is "served" if it is open and has received
+// a response.
 //
 // The times in the totals come from CLOCK_MONOTONIC, so another process can compare them with its own.
 // "first_message_ns" refers to the first message since the previous totals.
@@ -79,7 +80,7 @@ int run(const Flags& flags) {
     return args::kUsageExitCode;
   }
   std::ios::sync_with_stdio(false);  // in_avail() sees buffered input only if std::cin has its own buffer.
-  // The clients do not verify certificates, because they share the processors with the nodes.
+  // The clients do not verify certificates, because that would take CPU time from the nodes on this machine.
   WatcherCrowd crowd(
       flags.ports, flags.connections,
       {.is_http1 = flags.uses_http1,

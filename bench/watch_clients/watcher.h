@@ -25,7 +25,7 @@ struct WatchTally {
   std::uint64_t missed = 0;
   std::uint64_t repeated = 0;
   std::uint64_t unexpected = 0;  // Resync notices, invalid responses and messages for another destination.
-  std::chrono::steady_clock::time_point first_message_at;  // The first arrival since this was reset.
+  std::chrono::steady_clock::time_point first_message_at;  // Set by the first message after it is cleared.
   std::chrono::steady_clock::time_point last_message_at;
   std::chrono::steady_clock::time_point last_served_at;
 };

@@ -36,7 +36,7 @@ void WatcherCrowd::poll() {
   while (opened_ < watchers_.size() && opened_ - tally_.served < kMaxOpeningWatches) {
     open_next_watch();
   }
-  // Reconnect only a few connections per call, so that the sockets that are ready are not kept waiting.
+  // Reconnect at most 64 connections per call, so that the sockets that are ready are not kept waiting.
   std::array<epoll_event, 256> ready{};
   const auto now = std::chrono::steady_clock::now();
   for (std::size_t i = 0; i < ready.size() / 4; ++i) {

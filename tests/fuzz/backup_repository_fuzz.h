@@ -1,5 +1,5 @@
 // The fuzz target for everything that scheduled backups parse: stored objects, an S3 server's responses, the
-// cluster record, and the operator's settings and key files.
+// cluster record about backups, and the operator's settings and key files.
 #pragma once
 
 #include <string_view>

@@ -62,7 +62,7 @@ void parse_download(const gateway::Request& request) {
   }
 }
 
-// Requests a file of the web app, which parses the headers Accept-Encoding and If-None-Match.
+// Requests a file of the web app, so that the server parses the headers Accept-Encoding and If-None-Match.
 void parse_web_app_request(const gateway::Request& request) {
   constexpr std::array kFiles = {base::EmbeddedFile{.path = "/",
                                                     .content_type = "text/html",

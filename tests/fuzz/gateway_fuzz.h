@@ -8,7 +8,8 @@ namespace parley {
 // Parses one HTTP/1 request, and then interprets it as a request for the web app, a download or an API call.
 void fuzz_http(std::string_view bytes);
 
-// The input holds the path on its first line, the content type on its second, and then the body.
+// Parses an API call. The input holds the path on its first line, the content type on its second, and then
+// the body.
 void fuzz_connect(std::string_view bytes);
 
 // These two targets feed the input to a real connection: the first half as data that was already read, and

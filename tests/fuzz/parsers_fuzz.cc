@@ -53,8 +53,8 @@ void fuzz_peer_frame(std::string_view bytes) {
   }
 }
 
-// The encoder writes a bootstrap record if and only if the point has an index. The decoder also accepts a
-// record without an index, and an index without a record. Neither can be encoded again.
+// The encoder writes a compaction point's bootstrap record if and only if the point has an index. The decoder
+// also accepts a record without an index, and an index without a record. Neither survives a round trip.
 bool is_encodable(const raft::CompactionPoint& point) {
   return point.index.is_none() == (point.founding == raft::BootstrapRecord{});
 }

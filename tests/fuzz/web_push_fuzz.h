@@ -5,7 +5,8 @@
 
 namespace parley {
 
-// Treats the first lines of `bytes` as a subscription, a contact and the fields of a notification.
+// Treats the first eight lines of `bytes` as a push subscription, the sender's contact URI and the fields of
+// a notification.
 void fuzz_web_push(std::string_view bytes);
 
 }  // namespace parley

@@ -5,7 +5,7 @@
 
 namespace parley {
 
-// Parses the input as a request's body, as a bot's reply and as a signing secret.
+// Parses the input as the body of a post to an incoming hook, as a bot's reply and as a signing secret.
 void fuzz_webhook(std::string_view bytes);
 
 void fuzz_mrkdwn(std::string_view bytes);

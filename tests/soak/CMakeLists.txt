@@ -10,7 +10,7 @@ foreach(run faults history)
 endforeach()
 # Of the tests in faults_soak, the regular tests run only the power failure on all nodes.
 set_property(TEST faults_soak APPEND PROPERTY ENVIRONMENT "GTEST_FILTER=PowerFails.*")
-# This test needs the last release, which `./dev soak upgrade` builds, so it is not registered with ctest.
+# This test needs an older release, which `./dev soak upgrade` builds, so it is not registered with ctest.
 add_executable(upgrade_soak EXCLUDE_FROM_ALL upgrade_soak.cc)
 target_link_libraries(upgrade_soak PRIVATE parley_options parley_soak GTest::gtest_main)
 target_include_directories(upgrade_soak PRIVATE ${PROJECT_SOURCE_DIR})

@@ -46,7 +46,7 @@ class FaultsSoakFixture : public ::testing::Test {
  protected:
   FaultsSoakFixture() : FaultsSoakFixture({.users = 8, .mix = {.reads = 20}}, true) {}
   // Setting `may_lose_power` lets the test simulate power failures. It slows the nodes down, because the
-  // fault library then saves a copy of each unsynced page.
+  // library that NodeFaults preloads then saves a copy of each unsynced log page.
   FaultsSoakFixture(MixedWorkloadOptions workload_options, bool may_lose_power)
       : may_lose_power_(may_lose_power), workload_options_(std::move(workload_options)) {
     workload_options_.seed = soak_.seed;

@@ -97,7 +97,7 @@ TEST_F(HistoryCheckerTest, DetectsInboxInWrongOrder) {
 }
 
 // A read returns outdated messages. If the read reports its true, old position, that position contradicts
-// real time. If it falsely reports the current position, its messages differ from the model's.
+// real time. If it falsely reports the current position, its messages are wrong for that position.
 TEST_F(HistoryCheckerTest, DetectsStaleRead) {
   history_.push_back(
       make_operation(1, 60, 70, 5, ReadConversation{.peer = 0, .limit = 9, .seen = {{5, 1, false}}}));

@@ -1,6 +1,6 @@
-// Checks that the history of sends, reads, marks and deletions is linearizable under faults. Each round picks
-// two of five nodes, and kills, freezes or cuts off each of them. In about a third of the rounds, one of the
-// two goes through a membership change instead: it loses its disk, or it is removed and rejoins.
+// Checks that the history of sends, reads, read marks and deletions is linearizable under faults. Each round
+// picks two of five nodes, and kills, freezes or cuts off each of them. In about a third of the rounds, one
+// of the two goes through a membership change instead: it loses its disk, or it is removed and rejoins.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -1,7 +1,7 @@
-// Upgrades a cluster from the last release to this build, under load. One test upgrades the nodes one by one,
+// Upgrades a cluster from an older release to this build, under load. One test upgrades the nodes one by one,
 // with a downgrade in between. The other upgrades a node that has fallen far behind. The environment variable
-// PARLEY_RELEASED is the path of the old parleyd. `./dev soak upgrade` sets it, and can also be given an
-// older release than the last.
+// PARLEY_RELEASED is the path of the old parleyd. `./dev soak upgrade` sets it, and docs/releases.md explains
+// how to choose the release.
 #include <gtest/gtest.h>
 
 #include <csignal>
@@ -77,7 +77,7 @@ class Upgrade : public ::testing::Test {
 
 TEST_F(Upgrade, RollingUpgradeWithDowngradeLosesNothing) {
   workload_.wait_for_more(500);
-  // If the last release supports file uploads, CreateFile must keep working during the upgrade. Otherwise it
+  // If the old release supports file uploads, CreateFile must keep working during the upgrade. Otherwise it
   // must be refused until all nodes are upgraded.
   const bool had_files = create_file_error().empty();
   restart_with_version(1, true);
