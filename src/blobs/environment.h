@@ -42,7 +42,7 @@ class Environment {
   // has a file store, the result may leave out the blobs that are secured there, so that the scrubber deletes
   // their local copies.
   virtual void read_referenced_blobs(unsigned first_bucket) = 0;
-  // Logs a warning for the operator.
+  // Logs a warning for the operator. A node logs at most one of these warnings per minute.
   virtual void warn(const std::string& warning) = 0;
 };
 

@@ -160,7 +160,7 @@ std::expected<std::string, std::string> set_data_folder_aside(wal::FileSystem& f
     return {};
   }
   // Move the blobs before the other files. Otherwise an interrupted move could leave blobs in the data folder
-  // without their state. The next start would create an empty state, and delete those blobs as unreferenced.
+  // without their state, and a node that then started a new cluster might delete them as unreferenced.
   std::vector<fs::path> paths = entries->paths;
   const auto is_blob = [store = fs::path(path) / blobs::kFolder](const fs::path& entry) {
     return entry.parent_path() == store;

@@ -27,8 +27,8 @@ class PageChecksums {
   // a database page that another process has copied from SQLite's WAL, and that is therefore not damaged.
   [[nodiscard]] bool matches_any_page(std::string_view bytes);
 
-  // Replaces all checksums with those in `blocks`, the concatenated blocks from take_dirty_blocks(). The
-  // checksums in a damaged block become unknown.
+  // Replaces all checksums with those in `blocks`, which holds the latest version of every block from
+  // take_dirty_blocks() at its `offset_bytes`. The checksums in a damaged block become unknown.
   void load(std::string_view blocks);
   struct Block {
     std::size_t offset_bytes = 0;

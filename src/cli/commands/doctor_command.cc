@@ -33,7 +33,8 @@ using health::NodeObservation;
 
 NodeObservation examine_node(const v1::Node& node, const std::string& cluster_id,
                              tls::BlockingConnection::Time deadline) {
-  // A node that has never run has announced no addresses. Its ports are zero here.
+  // An address that is not known yet gets port 0 here. For example, a node that has never run has not
+  // announced its client and web addresses.
   const auto clients = base::parse_address(node.client_addr()).value_or(base::Address());
   const auto peers = base::parse_address(node.peer_addr()).value_or(base::Address());
   const auto web_app = base::parse_web_address(node.http_addr()).value_or(base::WebAddress()).host_port;

@@ -172,8 +172,9 @@ class Applier {
  private:
   static constexpr std::chrono::milliseconds kMaxTransactionAgeWhileCopying{50};
 
-  // Applies one entry. Returns false if applying failed, or if a client waits for the entry's result and this
-  // node cannot produce it, because the state contained the entry already.
+  // Applies one entry, or skips the entry if it has already been applied to the state. Returns false if
+  // applying failed. Also returns false if a client is waiting for a skipped entry, because skipping produces
+  // no result, so the write must be retried.
   [[nodiscard]] bool apply_one(ApplyItem& item);
   // Transactions are shorter during a copy, because the copy advances only between commits.
   [[nodiscard]] std::chrono::milliseconds transaction_age_limit() const {

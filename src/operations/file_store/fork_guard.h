@@ -3,8 +3,10 @@
 // histories have the same cluster id, and so use the same folder in the file store.
 //
 // While its log grows, a cluster regularly makes a new claim (see claim.h). A claim enters the cluster record
-// before the store, so a claim in the store that the record lacks is *foreign*: another history made it. A
-// cluster never deletes such a claim, and deletes no chunks until the operator has removed the claim.
+// before the store. So a claim in the store that the record lacks is *foreign*, which means that another
+// history made it, unless it is old enough to have been dropped from the record (see kRecordedClaims). A
+// cluster never deletes a foreign claim, and deletes no chunks from the store until the operator has removed
+// that claim.
 //
 // Used on the thread of the FileMover. The methods block.
 #pragma once

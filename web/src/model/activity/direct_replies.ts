@@ -54,9 +54,9 @@ export class DirectReplies {
       onLoaded: (loaded, position) => {
         const later = context.feed.since(position);
         this.#replies.value = later.reduce((replies, event) => this.#withEvent(replies, event), loaded);
-        // A restored cluster reuses log positions, so until a response from that cluster is accepted, `apply`
-        // mistakes its events for ones that are already loaded, and skips them. A skipped "Mark unread" must
-        // still cause a reload.
+        // A restored cluster's log positions can be lower than the previous cluster's. Until a response from the
+        // restored cluster is accepted, `apply` then mistakes its events for ones that are already loaded, and skips
+        // them. A skipped "Mark unread" must still cause a reload.
         for (const event of later) this.#reloadIfMarkedUnread(event);
       },
     });

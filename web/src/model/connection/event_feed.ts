@@ -391,8 +391,8 @@ export class EventFeed implements WatchHandler {
     this.#handler.onEvent(response);
   }
 
-  // A cluster that was restored from a backup has a new id, and reuses the log positions after that backup. So the
-  // events and positions of the previous cluster must be forgotten.
+  // A cluster that was restored from a backup has a new id, and its log positions cannot be compared with those of
+  // the previous cluster. So the events and positions of the previous cluster must be forgotten.
   #setCluster(clusterId: string): void {
     if (clusterId === this.#clusterId) return;
     this.#clusterId = clusterId;

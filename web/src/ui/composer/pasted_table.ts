@@ -15,7 +15,7 @@ function rowsOf(text: string): string[][] {
 
 // Returns undefined if the text is not a table. Code and terminal output contain tabs too. Unless the
 // clipboard also holds an HTML table, the text therefore counts as a table only if it has at least three
-// columns and no indented rows.
+// columns, and no row after the header starts with a tab.
 export function markdownTableOf(pasted: string, hasHtmlTable: boolean): string | undefined {
   if (!pasted.includes('\t')) return undefined;
   const [header = [], ...body] = rowsOf(pasted.replace(/\r\n?/gu, '\n').replace(/\n$/u, ''));
