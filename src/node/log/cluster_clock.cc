@@ -53,6 +53,9 @@ void ClusterClock::retain_voters(const raft::Configuration& configuration) {
 
 void ClusterClock::record_leader_wall_time(std::int64_t unix_ms, SteadyTime now) {
   leader_offset_ms_ = unix_ms - steady_ms(now);
+  // Voters report their clocks only to the leader, so these offsets date from a term in which this node led.
+  // They would be out of date if it leads again.
+  voter_offsets_ms_.clear();
 }
 
 std::optional<std::int64_t> ClusterClock::median_offset_ms(SteadyTime now) const {
@@ -69,10 +72,10 @@ std::optional<std::int64_t> ClusterClock::median_offset_ms(SteadyTime now) const
   std::ranges::sort(offsets);
   const std::int64_t lower = offsets[(offsets.size() - 1) / 2];
   // With an even number of clocks (for example, when one of three nodes is down), either middle value may be
-  // the wrong one. Use the lower value, unless it is clearly behind the wall time in the log. The tolerance
-  // is needed because a late response makes the lower value lag slightly. Without the tolerance, that lag
-  // would select the upper value, which would enter the log. The lower value would then always be behind the
-  // log, and would never be used again.
+  // the wrong one. Use the lower value, unless it is more than kOffsetTolerance_ms behind the wall time in
+  // the log. The tolerance is needed because a late response makes a correct clock look slightly slow.
+  // Without the tolerance, one late response could make the leader write the upper value into the log. From
+  // then on, the lower value would always be behind the log, and would never be used again.
   const bool is_behind = steady_ms(now) + lower + kOffsetTolerance_ms < last_in_log_.wall_unix_ms;
   return is_behind ? offsets[offsets.size() / 2] : lower;
 }

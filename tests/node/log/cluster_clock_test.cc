@@ -122,6 +122,19 @@ TEST(ClusterClock, FollowerUsesLeadersWallTime) {
       << "a new leader continues from the same time";
 }
 
+// The machine is suspended for a day between its two terms as leader. Its monotonic clock stands still during
+// that time, so the offsets that it recorded in the first term are a day too low.
+TEST(ClusterClock, ReelectedLeaderIgnoresClocksReportedInItsEarlierTerm) {
+  constexpr std::int64_t kTomorrow_ms = kToday_ms + 24LL * 3600 * 1000;
+  ClusterClock clock({});
+  clock.record_voter_wall_time(base::NodeId(2), kToday_ms, at_ms(0));
+  clock.record_voter_wall_time(base::NodeId(3), kToday_ms, at_ms(0));
+  clock.record_own_wall_time(kTomorrow_ms, at_ms(0));
+  clock.record_leader_wall_time(kTomorrow_ms, at_ms(0));
+  clock.on_became_leader(at_ms(0));
+  EXPECT_EQ(clock.make_timestamp(at_ms(10)).wall_unix_ms, kTomorrow_ms + 10);
+}
+
 TEST(TimestampedEntry, RoundTripsAndRejectsShortInput) {
   const chat::Timestamp stamp{.cluster_time_ms = 5, .wall_unix_ms = -7};
   const auto entry = make_timestamped_entry(stamp, "body");
