@@ -37,7 +37,7 @@ Faults on real processes
   steady [SECONDS [N]]      send from N clients to three nodes on one disk; fail on any election (default 600 and 64)
 
 Operations
-  upgrade [VERSION|COMMIT]  upgrade node by node under load (default: from the last release in docs/releases.md)
+  upgrade [VERSION|COMMIT]  upgrade node by node under load (default: from 0.1.4; see docs/releases.md)
   replay                    check that the earlier releases compute the state hashes that tests/chat/replay expects
   backup [N]                back up N messages under load, and restore them (default 1,000,000)
   s3 [MB]                   make, damage and restore scheduled backups of MB of files on SeaweedFS (default 5,000)

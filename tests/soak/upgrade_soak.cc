@@ -21,7 +21,7 @@ namespace {
 
 std::string released_program() {
   const char* const path = std::getenv("PARLEY_RELEASED");
-  base::ensure(path != nullptr, "PARLEY_RELEASED names the parleyd of the last release");
+  base::ensure(path != nullptr, "PARLEY_RELEASED names the parleyd of an earlier release");
   return path;
 }
 
@@ -41,7 +41,7 @@ class Upgrade : public ::testing::Test {
     start_version(node, is_new);
     workload_.wait_for_more(200);
     print_progress("node {} is {}: {} sends, longest gap {} ms", node,
-                   is_new ? "upgraded" : "of the last release again", workload_.acknowledged(),
+                   is_new ? "upgraded" : "back on the earlier release", workload_.acknowledged(),
                    workload_.take_longest_gap().count());
   }
   // Calls CreateFile at node 1. Returns the error's reason, or an empty string if the call succeeds.
