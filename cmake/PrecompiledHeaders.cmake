@@ -66,8 +66,9 @@ function(parley_precompile_header name header options output)
   target_link_libraries(${name}_object PRIVATE parley_options ${parley_${header}_libraries})
   target_include_directories(${name}_object PRIVATE ${PROJECT_SOURCE_DIR})
   target_compile_options(${name}_object PRIVATE -xc++-header -fpch-instantiate-templates -pthread ${options})
-  # With --relocatable-pch, Clang stores the headers' paths relative to the folder -isysroot, which has no other effect
-  # on Linux. That folder's path must be absolute, so it is passed as -Xclang=…, which ccache does not rewrite.
+  # With --relocatable-pch, Clang stores the headers' paths relative to the folder that -isysroot names. On Linux,
+  # -isysroot has no other effect. The folder's path must be absolute, so the option is passed as -Xclang=…, which
+  # ccache does not rewrite.
   target_compile_options(${name}_object PRIVATE
     --relocatable-pch -Xclang=-isysroot${PROJECT_BINARY_DIR} "SHELL:-Xclang -fno-pch-timestamp")
   if(header MATCHES "^server")

@@ -10,8 +10,8 @@
 
 namespace parley::acme {
 
-// Returns the body of a request to `url`. The request names its signer by the account's URL, or by its public
-// key if that URL is empty. An empty `payload` makes it a read ("POST-as-GET").
+// Returns the body of a request to `url`. The request names its signer by `signer.url`, or by the signer's
+// public key if `signer.url` is empty. An empty `payload` makes the request a read ("POST-as-GET").
 [[nodiscard]] tls::Result<std::string> sign_request(const Account& signer, const std::string& url,
                                                     const std::string& nonce, std::string_view payload);
 

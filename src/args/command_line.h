@@ -1,9 +1,9 @@
 // The command-line parser. It passes each value to its ValueParser without splitting, unquoting or trimming
-// it. Only a flag's value is converted, to "true" or "false".
+// it. For a flag (an option that needs no value), the ValueParser receives "true" or "false".
 //
 // An option may appear anywhere after the name of the command that declares it, with two exceptions:
-// - A free-text argument (Arity::text) extends to its last word, so options must come before or after the
-//   text. An option between its words is part of the text.
+// - Once a free-text argument (Arity::text) has begun, only the options at the end of the command line count
+//   as options, and only if they have Option::may_follow_text. Any other option is part of the text.
 // - No word after "--" is an option. If the text has already begun, the "--" itself is also part of it.
 #pragma once
 

@@ -220,8 +220,8 @@ class BackupWriter {
   }
 
   // If this backup did no full check but found damage, requests a full check, because one damaged object
-  // suggests that there are more. After a full check, clears the request unless a damaged object remains. The
-  // next backup would otherwise trust that object, because its size is right.
+  // suggests that there are more. After a full check, clears the request only if no damaged object remains. A
+  // backup without a full check would trust such an object, because its size is right.
   Result<void> update_full_check_request() const {
     if (!is_full_check_) {
       return repaired_objects_ + unrepaired_objects_ > 0 ? repository_.request_full_check() : Result<void>();

@@ -1,12 +1,14 @@
 // Writes one backup to a repository. The manifest is written last, so an interrupted backup does not appear
 // in the repository, and the next backup reuses the objects that were written so far.
 //
-// The manifest and every new data object are read back. Every index and every piece of the state is read and
-// checked, even if it is stored already, because a restore needs every piece, and finds the blobs only
-// through the indexes. A stored blob is normally only looked up in a listing, which reveals a missing or
-// truncated object. In each backup, a spot check reads a different part of the stored blobs, about 1/256 of
-// their total size. After damage was found, a full check reads them all. A damaged object is written again,
-// which also repairs the earlier backups that share it.
+// The writer reads back the manifest and every new data object. It also checks the stored objects that
+// this backup reuses:
+// - It reads every index and every piece of the state. A restore needs every piece, and finds the blobs only
+//   through the indexes.
+// - For most blobs, it only looks at the repository's listing, which reveals a missing or truncated object. A
+//   spot check reads about 1/256 of the blobs by size, and the next backup continues with other blobs. After
+//   damage was found, a full check reads all blobs.
+// A damaged object is written again, which also repairs the earlier backups that share it.
 #pragma once
 
 #include <cstddef>

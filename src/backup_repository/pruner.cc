@@ -50,12 +50,13 @@ void sort_by_position(std::vector<ListedBackup>& backups) {
   }
 }
 
-// Applies the policy to `backups`, which are sorted newest first.
+// Applies the policy to `backups`, which are sorted by log position, highest first.
 //
-// A backup is misdated if its time is later than that of a newer backup. Either the clock was ahead then, or
-// it is behind now. The policy is therefore applied twice, and a backup is kept if either pass keeps it. The
-// pass without the misdated backups ensures that they displace no others. The pass with them ensures that a
-// clock that is behind does not make all earlier backups expire at once.
+// A backup is misdated if it has a later time than a backup with a higher position. Either the clock was
+// ahead when the misdated backup was made, or the clock is behind now. The policy is therefore applied twice,
+// and a backup is kept if either pass keeps it. One pass leaves out the misdated backups, so that they
+// displace no others. The other pass includes them, so that a clock that is behind does not make all earlier
+// backups expire at once.
 std::vector<bool> select_kept_backups(const RetentionPolicy& policy,
                                       const std::vector<ListedBackup>& backups) {
   std::vector<std::int64_t> all_times;

@@ -86,8 +86,8 @@ Result<Descriptor> recover_descriptor(ObjectStore& store, const Error& damage, c
 }
 
 // Sorts by the time in the name, and by log position within one second. A clock can be wrong, but a cluster's
-// log position only grows. So each backup is sorted by the earliest of its own time and the times of its
-// cluster's backups with higher positions.
+// log position only grows. So a backup's time is capped at the times of the same cluster's backups with
+// higher positions, which keeps each cluster's backups in log order.
 void sort_newest_first(std::vector<ListedBackup>& backups) {
   std::ranges::stable_sort(backups, std::greater(), [](const ListedBackup& backup) {
     return backup.summary ? backup.summary->contents.position.value() : UINT64_MAX;

@@ -121,10 +121,12 @@ wal::DiskResult<void> Journal::checkpoint() {
   return done;
 }
 
-// Writes a blob from the journal to the blob's own file. It does so even if the file looks intact, because
-// after a failed sync the kernel can return data that it will never write to the disk. The journal might not
-// be durable itself, so a crash here must not destroy a good file. An existing file is therefore overwritten
-// in place: a good file gets the same bytes again, so an interrupted write cannot damage it.
+// Writes a blob from the journal to the blob's own file, even if that file looks intact. After a failed sync,
+// the kernel can return data that it will never write to the disk.
+//
+// The journal might not be durable, so the existing file may be the only copy that survives a crash. The file
+// is therefore overwritten in place: a good file gets the same bytes again, so an interrupted write cannot
+// damage it.
 wal::DiskResult<void> Journal::restore(const Blob& blob) const {
   const auto file = blob_files_.file_system().open(blob_files_.path_of(blob.hash));
   if (file && (*file)->size_bytes().value_or(UINT64_MAX) <= blob.data.size_bytes()) {

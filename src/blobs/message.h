@@ -37,10 +37,10 @@ struct FetchResponse {
   bool operator==(const FetchResponse&) const = default;
 };
 
-// Asks a node to run a scrubber round and to send a ScrubReport. `position` is a log position that identifies
-// the check, so that the request can be repeated. The node starts no new round if it has started a round for
-// the same or a higher position, with the same `verifies_contents`. If `is_fresh` is set, the node ignores
-// the other two fields.
+// Asks a node to run a scrubber round and to send a ScrubReport. `position` is a log position that serves as
+// the request's id, so that the request can be repeated. The node starts no new round if it has started a
+// round for the same or a higher position, with the same `verifies_contents`. If `is_fresh` is set, the node
+// ignores `position` and `verifies_contents`.
 struct ScrubRequest {
   base::Position position;
   bool verifies_contents = false;  // Read and verify every blob, instead of only checking that it exists.
@@ -54,10 +54,10 @@ struct ScrubReport {
   std::uint64_t blobs = 0;
   std::uint64_t repaired = 0;  // Missing or damaged blobs that were fetched and stored.
   std::uint64_t missing = 0;   // Missing or damaged blobs that were not repaired.
-  // True if the sender of this report is catching up itself, and will not report ready until the requested
-  // round has finished. At least one node must stay unready until then. A requester that is catching up
-  // normally ensures that by waiting for the round, but need not wait if this flag is set. Set only in
-  // response to a request with `is_fresh`.
+  // True if the sender of this report is catching up, and will not report ready until the requested round has
+  // finished. The round may fetch blobs that only the requester has, so one of the two nodes must stay
+  // unready until the round ends (rule 22). A requester that is catching up therefore waits for the round,
+  // unless this flag is set. Set only in response to a request with `is_fresh`.
   bool is_catching_up = false;
   // The missing blobs that the sender asked the other nodes for, without success. Set only if is_finished.
   std::vector<base::BlobHash> not_found{};

@@ -16,9 +16,9 @@ class Replicator {
 
   void put(const Blob& blob, Time deadline, PutDone done);
   void on_put_result(base::NodeId from, CorrelationId correlation_id, PutResult put_result);
-  // Handles the response to a probe, a small request that follows a PutRequest which has been unanswered for
-  // a while. Both use the same connection, and the peer ignores a probe while it is writing the blob. So if
-  // the PutRequest is still unanswered now, it or its response was lost, and the next step() sends the blob
+  // Handles the response to a probe. When a PutRequest stays unanswered for a while, the replicator sends a
+  // small probe on the same connection. The peer ignores the probe while it is writing the blob. So if the
+  // probe is answered first, the PutRequest or its response was lost, and the next step() sends the blob
   // again.
   void on_probe_response(base::NodeId from, CorrelationId correlation_id) {
     in_flight_[from].erase(correlation_id);

@@ -36,8 +36,8 @@ constexpr std::uint64_t kMinBackgroundCheckpointBytes = 1024 * 1024;
 // (StateOptions::checkpoint_wal_size_bytes), the apply thread pauses to checkpoint and empty the WAL. This
 // limits the WAL's size, unless a read outlasts kLongReaderWait_ms.
 constexpr int kBlockingCheckpointFactor = 4;
-// Readers can keep a checkpoint from restarting SQLite's WAL. The checkpoint is then tried again once more
-// than (checkpoint threshold / kCheckpointRetryDivisor) bytes of the WAL remain to be copied.
+// Readers can keep a checkpoint from restarting SQLite's WAL. The next attempt then waits until the part of
+// the WAL that is not copied yet exceeds (checkpoint threshold / kCheckpointRetryDivisor) bytes.
 constexpr int kCheckpointRetryDivisor = 4;
 // How long a checkpoint waits for the reads in progress. SQLite cannot restart a WAL that is being read, so
 // without a wait, overlapping reads could prevent the restart forever. The short wait is enough for ordinary
@@ -265,8 +265,9 @@ struct StateMachine::State {
   // Starts a checkpoint on another thread and connection. Returns false if no thread could be created.
   //
   // SQLite 3.40 corrupts the database if the WAL restarts just as another connection starts a checkpoint.
-  // SQLite restarts only a WAL that is fully checkpointed. To rule that out, a background checkpoint starts
-  // only while frames remain to be copied, and no other checkpoint runs at the same time.
+  // SQLite restarts only a WAL that is fully checkpointed. A background checkpoint therefore starts only
+  // while frames remain to be copied, and no other checkpoint runs at the same time, so the WAL cannot
+  // restart at that moment.
   bool start_background_checkpoint() {
     base::ensure(!background_checkpoint && wal_frames > checkpointed_frames,
                  "a background checkpoint needs frames to copy, and must be the only checkpoint in progress");
@@ -284,10 +285,10 @@ struct StateMachine::State {
     return true;
   }
   // Whether the next checkpoint should run in the background. New commits arrive during a background
-  // checkpoint, but normally add fewer frames than it copies. The number of frames left to copy thus shrinks
-  // with each background checkpoint, until the apply thread can copy them quickly. `made_progress` says that
-  // a background checkpoint has just copied frames. If it failed to halve that number, another one would not
-  // help, so the apply thread copies the rest.
+  // checkpoint, but normally add fewer frames than it copies. Each background checkpoint thus leaves fewer
+  // frames to copy, until the apply thread can copy them quickly. `made_progress` is true if a background
+  // checkpoint has just copied frames. If that checkpoint did not halve the number of frames left to copy,
+  // another one would not help, so the apply thread copies the rest.
   [[nodiscard]] bool should_checkpoint_in_background(bool made_progress) const {
     const int remaining_frames = wal_frames - checkpointed_frames;
     return options.uses_background_checkpoints &&

@@ -87,12 +87,12 @@ class StateMachine {
   // SQLite restart its WAL.
   [[nodiscard]] bool is_background_checkpoint_done() const;
 
-  // These two methods remove the remaining bytes of deleted rows from the state's files (docs/purging.md).
-  // Call the first until it returns true, and then the second until it returns true.
+  // To remove the remaining bytes of deleted rows from the state's files (docs/purging.md), call
+  // clear_some_pages() until it returns true, and then purge_wal() until it returns true.
   //
-  // Clears the unallocated space in at most `max_pages` further pages of the state file. One pass after
-  // open() is enough, because checkpoints write only cleared pages. Does nothing if StateOptions::disk is
-  // null.
+  // clear_some_pages() clears the unallocated space in up to `max_pages` pages of the state file, continuing
+  // where its last call stopped. One pass after open() is enough, because checkpoints write only cleared
+  // pages. Does nothing if StateOptions::disk is null.
   [[nodiscard]] StateResult<bool> clear_some_pages(std::uint32_t max_pages);
   // Checkpoints SQLite's WAL and discards its contents. Returns false if a reader or an uncommitted entry
   // prevents that for now.

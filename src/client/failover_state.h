@@ -21,9 +21,8 @@ class FailoverState {
 
   struct Limits {
     Time deadline;
-    // The cluster counts as unreachable once, for this long, every server has either refused connections or
-    // turned out to be foreign (see client/foreign_servers.h). If unset, the cluster never counts as
-    // unreachable.
+    // If every server refuses connections or is foreign (see client/foreign_servers.h), and that lasts for
+    // this long, the cluster counts as unreachable. If unset, the cluster never counts as unreachable.
     std::optional<std::chrono::milliseconds> unreachable_timeout;
   };
 

@@ -36,8 +36,10 @@ constexpr const char* kForeignTokenReason = "TOKEN_MALFORMED";
 
 // Returns true if the server has no such method, as on a peer port. gRPC then returns UNIMPLEMENTED with no
 // message and no details, and no handler has seen the request. Two other errors have the same code and must
-// not match. A node's own error has an ErrorInfo. The local gRPC library's error for a response that it
-// cannot parse has a message, and in that case the write may have been done.
+// not match:
+// - An error from a node's own code. It has an ErrorInfo in its details.
+// - The error that the local gRPC library reports if it cannot parse a response. It has a message. In that
+//   case the write may have been done.
 bool is_unknown_method(const grpc::Status& status) {
   return status.error_code() == grpc::StatusCode::UNIMPLEMENTED && status.error_message().empty() &&
          status.error_details().empty();

@@ -12,12 +12,13 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// The delay before the first probe is this time, minus the age that the watched node's data already has. An
-// election takes less time, and is no reason to leave a node.
+// The first probe waits until the watched node's data would be this old without further updates. An election
+// is shorter than this period, so an election alone does not move a watch to another node.
 constexpr milliseconds kGracePeriod{3'000};
-// A writable node counts as far behind once its data is this old. For example, a node with a stalled disk
-// still forwards writes to the leader, but sends no events for them. The watch moves only to a node whose
-// data is younger than kGracePeriod, so watches do not circle between nodes that are all slow.
+// A watch tries to leave even a writable node once the node's data is this old. For example, a node with a
+// stalled disk still forwards writes to the leader, but sends no events for them. The watch moves only to a
+// node whose data is younger than kGracePeriod, so it does not keep switching between nodes that are all
+// slow.
 constexpr milliseconds kFarBehindAge{6'000};
 constexpr milliseconds kProbeTimeout{1'500};
 // One round of probes tries all servers except the watched one. The pause between two rounds starts at

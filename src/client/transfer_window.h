@@ -4,10 +4,11 @@
 // On a slow connection the chunks only compete for the bandwidth, until all of them time out. The window
 // therefore starts at 1 chunk, and is adjusted after each response:
 //
-// - If the transfer was blocked on the response for more than 500 ms, the window becomes 1.
-// - Otherwise the window grows by one if the call took at most 500 ms from its request to its response, and
-//   shrinks by one if the call took longer. The result is then clamped to between 4 and 16, so a window of 1
-//   jumps to 4.
+// - If the transfer had to wait more than 500 ms for this response after handling the previous one, the
+//   window becomes 1.
+// - Otherwise the whole time of the call, from request to response, decides. The window grows by one if that
+//   time is at most 500 ms, and shrinks by one if it is longer. The result is then clamped to between 4 and
+//   16, so a window of 1 jumps to 4.
 //
 // Not thread-safe.
 #pragma once

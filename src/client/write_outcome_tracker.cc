@@ -30,13 +30,13 @@ bool is_retryable(const AttemptError& attempt) {
 // Returns true if the log rejected the id as forgotten only because this call generated it with a clock that
 // is far behind. Such a write was certainly not executed, so it is safe to retry under a new id.
 //
-// The id is new, so only this call can have used it. One risk remains: the node may have forwarded the write
-// twice, for example after a change of leader, and the first copy may have been executed. The second copy
-// would normally find the stored result, because that lookup precedes every refusal and results are kept for
-// 24 hours of cluster time. But if the number of stored results is at its limit, the result with the oldest
-// id can be dropped at once, and the second copy is then rejected as forgotten. To cover this case, a node
-// that forwarded a write twice omits the position from the error, so that is_final() is false and this
-// function returns false.
+// The id is new, so only this call can have used it. However, a node can forward a write twice, for example
+// after a change of leader, and then this can happen:
+// 1. The first copy is executed. Its stored result would normally answer the second copy, because results are
+//    kept for 24 hours of cluster time, and are looked up before any refusal.
+// 2. The number of stored results is at its limit, so this result, which has the oldest id, is dropped.
+// 3. The second copy is rejected as forgotten.
+// So a node that may have forwarded two copies omits the position from the error, making is_final() false.
 bool WriteOutcomeTracker::was_too_old_when_generated(const base::Error& error) const {
   return own_id_unix_ms_ && error.reason == "REQUEST_ID_FORGOTTEN" && error.is_final() &&
          *own_id_unix_ms_ < error.server_time_unix_ms - base::kStoredResultLifetime_ms;
@@ -81,18 +81,18 @@ RetryDecision WriteOutcomeTracker::on_error(const AttemptError& attempt) {
     id_was_changed_ = true;
     return RetryDecision::retry_with_new_id;
   }
-  // A wrong password leaves no stored result, so a retry could not settle an unknown outcome. It would only
-  // count towards the login rate limit again. A repeated CreateAccount reports a wrong password as
-  // REQUEST_ID_REUSED.
+  // A wrong password leaves no stored result, so a retry could not settle an unknown outcome, and would count
+  // as another failed login. REQUEST_ID_REUSED is included because a repeated CreateAccount reports a wrong
+  // password with that reason.
   if (error.is_final() || error.reason == "WRONG_PASSWORD" || error.reason == "REQUEST_ID_REUSED") {
     return RetryDecision::stop;
   }
   if (is_retryable(attempt)) {
     return RetryDecision::retry;
   }
-  // The error is not retryable. Retry anyway if a node responded and the outcome is unknown: the earlier
-  // attempt may still be in flight, and a later response may carry the log's decision. If the error did not
-  // come from a Parley node, a retry would not help.
+  // An error of this kind normally ends the call. But if the write's outcome is unknown, an earlier attempt
+  // may still be in flight, and a retry may return the write's final result. So retry in that case, unless
+  // the error did not come from a Parley node, because a retry would then not help.
   return unknown_ && attempt.delivery == Delivery::answered ? RetryDecision::retry : RetryDecision::stop;
 }
 

@@ -15,10 +15,10 @@
 
 namespace parley::delivery {
 
-// What a receiver's last attempt suggests about its next one. Skipped attempts do not count.
-// Limits::slow_attempt_ms defines "slow". A change to the receiver makes it `unproven` again. Setting a call
-// aside clears the hook's failures, and later failures of that call do not make the hook `failing` or
-// `hanging`.
+// What a receiver's last attempt suggests about its next one. Skipped attempts do not count, and
+// Limits::slow_attempt_ms defines "slow". A receiver becomes `unproven` again when its settings, such as its
+// URL, change. When a call is set aside, its hook stops being `failing` or `hanging`, and later failures of
+// that call do not count as failures of the hook.
 enum class Responsiveness : std::uint8_t {
   responsive,  // The last attempt succeeded, and was not slow.
   unproven,    // There has been no attempt yet, or the last one succeeded slowly.

@@ -46,12 +46,14 @@ Limits within_record_size(Limits limits) {
   return limits;
 }
 
-// Fills in `record.lagging` with at most `limit` entries, and lowers `record.shared` so that no omitted
-// receiver is behind it. The next leader may then repeat deliveries to those receivers, but skips none.
+// Lists at most `limit` receivers with their own positions in `record.lagging`. All other receivers resume
+// from `record.shared`, so this function lowers that position until none of them is behind it. The next
+// leader may then repeat deliveries to those receivers, but skips none.
 //
-// Hooks have priority, even those that are up to date. The outage of a large push service can lower
+// Hooks are listed first, even those that are up to date. The outage of a large push service can lower
 // `record.shared` by a day, and an unlisted hook would then get a day of calls again after a failover.
-// Subscriptions come next, the farthest behind first. An entry that equals `record.shared` is left out.
+// Subscriptions come next, the farthest behind first. A receiver that is exactly at `record.shared` is not
+// listed.
 void list_positions(std::vector<Positions::Lagging> hooks, std::vector<Positions::Lagging> subscriptions,
                     std::size_t limit, Positions& record) {
   const auto farthest_first = [](const Positions::Lagging& entry) {

@@ -35,8 +35,9 @@ struct Positions {
   };
 
   base::Position shared;  // Delivery resumes from here for the receivers that are not in `lagging`.
-  // The receivers with a position of their own: those that are behind `shared`, and also the hooks that are
-  // ahead of it. A hook can be ahead if `shared` was lowered because this list was full.
+  // The receivers with a position of their own: those that are behind `shared`, and the hooks that are ahead
+  // of it. If this list overflows, `shared` is lowered to the lowest position that does not fit, so a hook
+  // can end up ahead of `shared`.
   std::vector<Lagging> lagging;
   std::vector<SetAside> set_aside;
   // The number of messages that all leaders so far have dropped because of their age, counted once for each

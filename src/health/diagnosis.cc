@@ -241,8 +241,8 @@ std::vector<NodeCheck> node_checks(const Observer& observer) {
            "none expires within 14 days; no unencrypted traffic leaves a machine"}};
 }
 
-// `paths` can include the marker file of another cluster in the blobs' folder. Deleting that empty file makes
-// the node delete that cluster's blobs, so it gets a finding of its own.
+// `paths` can include another cluster's marker file, which protects that cluster's blobs. The marker gets a
+// finding of its own, because deleting that empty file makes the node delete those blobs.
 void add_set_aside_findings(std::uint32_t node_id, const std::vector<std::string>& paths,
                             std::vector<Finding>& findings) {
   std::vector<std::string> copies;

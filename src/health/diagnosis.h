@@ -21,7 +21,8 @@ struct Observer {
 };
 
 // Returns at least one finding for each subject that could be checked. kCopiesSubject appears only if a node
-// keeps copies of old data. `is_writable` says whether the local node accepts writes.
+// keeps data that was set aside or that may belong to another cluster. `is_writable` says whether the local
+// node accepts writes.
 [[nodiscard]] std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is_writable,
                                             const Observer& observer = {});
 // Returns the finding for a node that is not a member of any cluster yet. `trouble` is the reason that its

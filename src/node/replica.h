@@ -30,9 +30,10 @@ class Replica : public ChatNode {
   // Behaves like kill(), unless the replica has already stopped.
   ~Replica() override = default;
 
-  // Copies and verifies the state for a scheduled backup, and blocks meanwhile. Fails unless the copy has all
-  // writes that were acknowledged before the call. Any thread may call this, but only one source may exist at
-  // a time, and the source must be destroyed before the replica stops.
+  // Copies and verifies the state for a scheduled backup, and blocks meanwhile. Returns a backup::Source that
+  // reads the copy. Fails unless the copy has all writes that were acknowledged before the call. Any thread
+  // may call this. Only one such Source may exist at a time, and it must be destroyed before the replica
+  // stops.
   [[nodiscard]] virtual backup::SourceResult open_backup_source(const std::stop_token& stop) = 0;
 
   // Returns the same object as blobs(), but as a BlobRouter, so that the caller can attach a file store.

@@ -1,6 +1,6 @@
-// RequestIntake is the entry point for writes, reads, calls to the leader and peer messages. It acquires a
-// permit for each, and queues it for the core loop or, in the case of a stale read, for the apply thread. A
-// request that gets no permit fails at once. Thread-safe.
+// RequestIntake is the entry point for writes, reads, calls to the leader and peer messages. It acquires
+// permits for them, and queues them for the core loop or, in the case of a stale read, for the apply thread.
+// If no permit is available, a request fails at once, and a peer message is dropped. Thread-safe.
 #pragma once
 
 #include <atomic>

@@ -32,7 +32,7 @@ struct IntegrationsSettings {
 class Integrations final : public service::IntegrationsApi {
  public:
   // Sets handlers for direct requests, so construct this object before the tasks start. The first three
-  // arguments must outlive it, and `sender` must have finished all requests before it is destroyed.
+  // arguments must outlive this object. Do not destroy it until `sender` has finished all requests.
   Integrations(ClusterAccess& cluster, ChatAccess& chat, outbound::ConcurrentSender& sender,
                IntegrationsSettings settings);
   ~Integrations() override { stop(); }
@@ -60,8 +60,9 @@ class Integrations final : public service::IntegrationsApi {
 
   [[nodiscard]] KeyStore& keys() { return keys_; }
   [[nodiscard]] service::DeliveryMetrics metrics() const { return monitor_.metrics(); }
-  // Asks the leader, which alone has the figures, for the doctor's findings about delivery. Blocks for up to
-  // a second. The result has only findings, and is empty if the leader does not respond.
+  // Requests the doctor's findings about delivery from the leader, because only the leader delivers. Blocks
+  // for up to a second. Sets only the response's `findings` field, which is empty if the leader does not
+  // respond.
   [[nodiscard]] v1::GetHealthResponse findings();
   // See KeyStore::replace_if_unreadable(). Blocks.
   [[nodiscard]] base::Result<bool> replace_unreadable_keys() { return keys_.replace_if_unreadable(); }

@@ -35,10 +35,10 @@ std::optional<std::string> to_ascii_host(const std::string& host) {
   return ascii;
 }
 
-// Rewrites the URL's host in ASCII, and returns it. Returns nullopt if a non-ASCII host does not convert to a
-// Punycode name. For example, a host of Unicode digits can convert to an IP address in an unusual spelling.
-// Such a host is rejected, because libcurl might connect to a different address than the address rules
-// checked.
+// Rewrites the URL's host in ASCII, and returns the new host. Returns nullopt if the host is not ASCII and
+// its conversion fails or yields no Punycode ("xn--"). For example, Unicode digits can turn into an IP
+// address in an unusual spelling. With such a host, libcurl might connect to a different address than the one
+// that the address rules checked.
 std::optional<std::string> normalize_host(CURLU* url) {
   auto written = get_url_part(url, CURLUPART_HOST);
   auto ascii = written.and_then(to_ascii_host);

@@ -15,9 +15,9 @@ namespace parley::outbound {
 
 // Says who chose a request's URL, which determines the addresses that the request may reach.
 enum class UrlSource : std::uint8_t {
-  // A user or an admin set the URL through the API, a server that they chose returned it, or it comes from an
-  // imported export. The URL must use HTTPS, and its host must have only public addresses or addresses that
-  // the operator has allowed.
+  // The URL comes from the API, from an imported export, or from the response of a server that a user or an
+  // admin chose. The URL must use HTTPS, and each address of its host must be public or allowed by the
+  // operator.
   api,
   // The URL comes from the node's settings, or a server that the operator chose returned it. The URL may use
   // HTTP and may lead to a private address.

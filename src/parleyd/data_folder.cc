@@ -33,9 +33,10 @@ bool is_node_entry(const std::string& name) {
 }
 bool is_log_segment(const std::string& name) { return wal::parse_segment_file_name(name).has_value(); }
 
-// Returns true for an entry that is left in place and does not prevent emptying the folder. These are the
-// entries that file systems, desktops and file servers create by themselves, the lock file, which is held
-// during the operation, and data that was set aside earlier.
+// Returns true for an entry that is left in place and does not prevent emptying the folder:
+// - Entries that file systems, desktops and file servers create by themselves.
+// - The lock file, which is held during the operation.
+// - Data that was set aside earlier.
 bool is_ignored_entry(const std::string& name) {
   constexpr std::string_view kNames[] = {"lock",
                                          "lost+found",

@@ -96,9 +96,10 @@ void MembershipRecorder::derive_guard() {
   std::erase_if(others, [this](const base::RecordedNode& node) { return node.id == options_.id; });
   const bool is_enrolled_only = std::ranges::any_of(others, is_enrollment_entry);
   // With --reset or --cluster, the operator allows a new cluster to be bootstrapped, but only if the old one
-  // no longer exists. Bootstrap already requires the nodes in --cluster to have no data. Require the same of
-  // the former members that --cluster does not list. A machine that was enrolled in a cluster, and whose
-  // settings name no other node, waits to join that cluster instead.
+  // no longer exists. Bootstrap already requires the nodes in --cluster to have no data. The former members
+  // that --cluster does not list must have no data either. But if `parley cluster join-tls` has enrolled
+  // this machine in a cluster, and the settings name no other node, the node waits to join that cluster
+  // instead.
   const bool may_start_over = options_.reset || options_.has_cluster_list;
   if (may_start_over && !(is_enrolled_only && would_bootstrap_alone(options_))) {
     for (const base::RecordedNode& node : others) {
@@ -114,8 +115,8 @@ void MembershipRecorder::derive_guard() {
     guard_.rejoin.push_back(base::to_string(node.peer_address));
   }
   // If the record lists no other nodes, this machine was a single server, and must refuse to start without
-  // its data. The exception is a record with a different peer address: another server that shares these
-  // settings wrote that record, so it does not apply to this node.
+  // its data. The exception is a record whose peer address is not this node's. Another server that uses the
+  // same record file wrote that record, so it does not apply to this node.
   if (others.empty() && (record_.empty() || record_.front().peer_address == options_.advertise_peer)) {
     guard_.refusal = format_refusal(found_path_ + " shows that this machine has run a chat before");
   }

@@ -27,8 +27,9 @@ constexpr const char* kConfirmationAdvice =
     "cluster doctor, and then run parley cluster confirm-restore. If the cluster cannot decrypt its keys for "
     "push, webhooks and logins, confirm-restore replaces them.\n";
 
-// Returns advice for a node that was given a `cluster` list, or an empty string for any other node. The list
-// supplies the node's own peer address, which would become a loopback address if the list were only removed.
+// Returns advice on removing the setting `cluster`, or an empty string if this node does not have it. That
+// setting also supplies the node's own peer address, so the operator must set `peer` in its place. Otherwise
+// the node would use a loopback address.
 std::string advice_for_cluster_list(const Options& options) {
   if (!options.has_cluster_list) {
     return {};

@@ -5,7 +5,8 @@
 // Invariants:
 //   1. compaction.index <= stored <= handed <= last.
 //   2. All entries in (stored, last] are cached. The cache has no gaps and ends at `last`.
-//   3. The term runs cover (compaction.index, last]. Their first indexes and their terms strictly increase.
+//   3. Each entry in (compaction.index, last] belongs to a TermRun, a range of entries with the same term.
+//      The first indexes and the terms of these ranges strictly increase.
 //   4. The entries in (compaction.index, stored] are identical on disk and in this log.
 #pragma once
 

@@ -33,11 +33,11 @@ inline constexpr std::size_t kMaxRemoved = 64;  // In Configuration::removed.
 //   - `removed` has at most kMaxRemoved members.
 [[nodiscard]] std::expected<void, std::string> validate(const Configuration& configuration);
 
-// Returns the next configuration to append in order to get from `current` to `target`, which must not be
-// joint.
+// Returns the next configuration to append in order to get from `current` to `target`. `target` must not be a
+// joint configuration.
 //   - If `current` is joint, `target` must be its incoming half. The result leaves the joint configuration.
 //   - If target.leaves_joint_by_itself is true and at most one voter is added or removed, the result is
-//     `target` itself.
+//     `target` itself, with that flag cleared.
 //   - Otherwise the result is a joint configuration. Once it is committed, the leader leaves it automatically
 //     if target.leaves_joint_by_itself is true, or else when the same target is proposed again.
 [[nodiscard]] std::expected<Configuration, std::string> next_configuration(const Configuration& current,

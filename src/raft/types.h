@@ -38,8 +38,9 @@ struct Member {
 // that node's log, whether or not it is committed.
 //
 // A configuration is joint while `outgoing_voters` is not empty (Raft thesis 4.3). Every decision then needs
-// a majority of `voters` (the incoming half) and a majority of `outgoing_voters` (the outgoing half). The
-// four lists of current members are sorted by id, and an id has at most one role in each half.
+// a majority of `voters` (the incoming half) and a majority of `outgoing_voters` (the outgoing half). Each
+// list except `removed` is sorted by id and has no id twice. No id is in more than one of `voters`,
+// `learners` and `next_learners`. No member of `learners` votes in either half.
 struct Configuration {
   std::vector<Member> voters;
   std::vector<Member> outgoing_voters;

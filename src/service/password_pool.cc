@@ -154,9 +154,9 @@ PasswordPool::Job PasswordPool::take_job(Suspicion which) {
     return job.requester.suspicion + waiting[job.requester.network];
   };
   auto newest_first = std::views::reverse(jobs_);
-  // Among requesters with equal suspicion, the requester that has the newest job goes first. An attacker's
-  // network that has no failed logins yet ranks the same as a real user's. In order of arrival, the user
-  // would wait behind a whole burst of jobs from such networks.
+  // Among requesters with equal rank, the requester that has the newest job goes first. An attacker's network
+  // that has no failed logins yet ranks the same as a real user's network. If ties were broken by order of
+  // arrival, the user would wait behind a whole burst of jobs from such networks.
   const auto chosen =
       which == Suspicion::least
           ? std::ranges::find(jobs_, std::ranges::min_element(newest_first, {}, rank)->requester,

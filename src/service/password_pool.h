@@ -28,8 +28,9 @@ namespace parley::service {
 // The client for which a job runs. It determines the job's priority.
 struct Requester {
   std::string network;
-  // The base of the job's suspicion. For a verification, the caller derives it from the network's recent
-  // failed logins. The pool adds one for each waiting job from the same network.
+  // The job's starting score. The pool adds one for each waiting job from the same network, and runs the job
+  // with the lowest total first. For verify(), the caller derives this value from the network's recent failed
+  // logins.
   std::size_t suspicion = 1;
   bool operator==(const Requester&) const = default;
 };

@@ -98,12 +98,12 @@ void remove_oldest_offers(const std::string& folder) {
   }
 }
 
-// Finishes switching to the new CA in a CA rotation, if a switch has begun: writes `current` to authority.crt
-// and authority.key, and deletes next-authority.pem.
+// Finishes switching to the new CA in a CA rotation, if a switch has begun: writes `current` to authority.key
+// and authority.crt, and deletes next-authority.pem, which holds the new CA until then.
 //
-// A crash between the two writes would leave a certificate and a key that do not match. So a switch begins by
-// writing previous-authority.pem. While both .pem files exist, load() ignores authority.crt and
-// authority.key, and reads the current CA from next-authority.pem.
+// A crash between writing the key and the certificate would leave a pair that does not match. So a switch
+// begins by saving the old CA as previous-authority.pem. While that file and next-authority.pem both exist,
+// load() ignores authority.key and authority.crt, and reads the current CA from next-authority.pem.
 Result<void> complete_switch(const std::string& folder, const CertificateAuthority& current) {
   if (!file_exists(next_ca_file(folder)) || !file_exists(previous_ca_file(folder))) {
     return {};

@@ -38,8 +38,8 @@ CertificateProblem CertificateManager::problem() const {
 CertificateProblem CertificateManager::check_files(const Credential& files, const Context& serving,
                                                    std::int64_t now_unix_s) const {
   // The chain in `files` is verified against the system's roots, the cluster's CA, and any root in the chain
-  // that is being served. Clients that accept that chain already trust its root, so the renewed file may omit
-  // the root.
+  // that is being served. Clients that accept the served chain already trust its root, so the renewed file
+  // may omit that root.
   const std::string roots =
       cas_.current().credential().chain_pem + (file_credential_ ? file_credential_->chain_pem : "");
   CertificateProblem found = verify_chain(files, roots, now_unix_s);

@@ -44,9 +44,9 @@ class CertificateManager {
   [[nodiscard]] Context for_peers() const;
   [[nodiscard]] Context for_clients() const;
 
-  // The first problem that the last refresh() or set_public_certificate() found. They check the cluster's CA,
-  // then the public certificate, and then the certificate for clients that do not ask for the public
-  // certificate's host.
+  // The first problem that the last call to refresh() or set_public_certificate() found. Both methods check
+  // the cluster's CA, then the public certificate, and then the default certificate. The node presents the
+  // default certificate to clients that do not ask for the public certificate's host.
   [[nodiscard]] CertificateProblem problem() const;
 
   // Renews the node's own certificate if that is due, and rereads the operator's certificate files. Returns

@@ -212,8 +212,9 @@ DiskResult<void> Log::State::store_batch(BatchKind kind) {
   if (error) return std::unexpected(*error);
   if (pending_peer_positions && *pending_peer_positions == index.peer_positions())
     pending_peer_positions.reset();
-  // The peers' durable positions (rule 14) are added only to a batch with entries or a seal, so that they
-  // do not enlarge a batch with only a vote or a compaction, which may have to fit in the reserve.
+  // The peers' durable positions (rule 14) are added only to seals and to batches with entries. A batch with
+  // only a vote or a compaction must stay small, because on a full disk it has to fit in the reserved space
+  // at the end of the segment (see BatchKind).
   batch_has_peer_positions = pending_peer_positions && (is_seal || !entries.empty());
   if (batch_has_peer_positions) batch.add(RecordType::peer_positions, encode(*pending_peer_positions));
   if (is_seal) batch.add(RecordType::seal, {});
@@ -415,8 +416,8 @@ DiskResult<void> Log::append_all(std::span<const raft::StorageBatch> batches) {
   return {};
 }
 
-// Stores all of `batches` as a single batch on disk. Recovery relies on each batch on disk being synced
-// before the next one is written, which several batches in one write would violate. Only the first of
+// Combines all of `batches` into a single batch on disk. One write must not contain several on-disk batches,
+// because recovery relies on each of them being synced before the next one is written. Only the first of
 // `batches` may install a snapshot.
 DiskResult<void> Log::State::append(std::span<const raft::StorageBatch> batches) {
   if (error) return std::unexpected(*error);

@@ -33,9 +33,9 @@ struct Options {
   // Whether a background thread creates segments in advance. If false, as in the simulator, append() creates
   // them itself.
   bool preallocates_in_thread = true;
-  // A segment is only created if this much of the disk remains free afterwards, or a sixteenth of the disk if
-  // that is less. The space is left for the state, which must be able to grow before the log can be
-  // compacted.
+  // The disk space that must remain free after a segment is created. The requirement is capped at a sixteenth
+  // of the disk. The space is left for the state, because entries can be compacted only after they have been
+  // applied, and applying them can make the state grow.
   std::uint64_t min_free_bytes = 0;
 };
 
@@ -122,8 +122,8 @@ class Log {
   [[nodiscard]] DiskResult<std::vector<raft::Entry>> read(raft::Index first,
                                                           std::size_t max_size_bytes) const;
 
-  // Returns the highest index up to which the log can be compacted without deleting its newest `size_bytes`,
-  // rounded up to whole segments. Returns none if there is no such index.
+  // Returns the highest index up to which the log can be compacted while keeping enough of its newest
+  // segments to total at least `size_bytes`. Returns none if there is no such index.
   [[nodiscard]] raft::Index last_before_newest(std::uint64_t size_bytes) const;
 
   // The number of batches that were synced since open(). For tests and metrics.

@@ -192,8 +192,9 @@ TEST(CliOutcome, J22_EveryWriteAcceptsRequestIdOption) {
   }
 }
 
-// A retry must not exit with 3, which means that the command had no effect. A script could then send the
-// message again under a new request id, although the first attempt may have posted it.
+// A retry with --request-id that reaches no node must not exit with 3, which means "no effect". The first
+// attempt may have posted the message, and exit code 3 would lead a script to send it again under a new
+// request id.
 TEST(CliOutcome, RetryThatCannotLookUpTheRoomLeavesTheOutcomeUnknown) {
   const std::string id = "01890a5d-ac96-774c-bcce-b302099a8057";
   LoggedInUser ann({});

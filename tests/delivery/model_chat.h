@@ -28,8 +28,9 @@ class ModelChat {
   [[nodiscard]] const std::map<chat::ReceiverId, chat::Receiver>& receivers() const { return receivers_; }
   [[nodiscard]] const std::map<base::Position, ModelMessage>& messages() const { return messages_; }
 
-  // Each of the next five functions appends one entry to the log. No account may have both kinds of receiver.
-  // A receiver for which `origin` is empty gets an origin of its own.
+  // Each of the next five functions appends one entry to the log. No account may have both a push
+  // subscription and a hook. `origin` identifies the receiver's server. If it is empty, the receiver gets its
+  // own server.
   chat::ReceiverId add_receiver(chat::ReceiverKind kind, chat::AccountId account,
                                 const std::string& origin = {});
   void change_receiver(chat::ReceiverId id);

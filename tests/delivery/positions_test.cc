@@ -52,7 +52,7 @@ TEST(DeliveryPositions, DamagedBytesAreRejected) {
   }
   EXPECT_FALSE(decode_positions(bytes + "x"));
   // Each iteration damages one byte. The offsets are those of the version, and of the highest bytes of three
-  // numbers: the shared position, the length of a list, and a time.
+  // numbers: the field `shared`, the length of the list `lagging`, and `last_expired_unix_ms`.
   for (const std::size_t at : {std::size_t{0}, std::size_t{8}, std::size_t{12}, bytes.size() - 1}) {
     std::string damaged = bytes;
     damaged[at] = '\x7f';

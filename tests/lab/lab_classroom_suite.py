@@ -25,7 +25,7 @@ class Classroom(tutorial_suite.FailoverDemo):
     def open_shell(self, name):
         shell = self.shells[name] = super().open_shell(name)
         # Put a wrapper on the PATH that runs parley-lab with a long call timeout. On a busy machine the default timeout
-        # could expire, and the output would then differ from the page.
+        # could expire, and the output would then differ from docs/lab/classroom.md.
         wrapper = self.folder / name / "bin/parley-lab"
         wrapper.parent.mkdir()
         wrapper.write_text(f'#!/bin/bash\nexec "{LAB}" "$1" {" ".join(PATIENT)} "${{@:2}}"\n')

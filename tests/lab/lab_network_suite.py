@@ -166,9 +166,9 @@ class BadConnections(LabTest):
         cluster.wait_until_settled(1)
 
     def test_a_frozen_server_does_not_block_the_others(self):
-        # A write-to-all server waits half of its call timeout for the frozen server before it replies, so a client
-        # with a much shorter timeout would give up first. Servers and clients therefore share one timeout, which is
-        # short enough for the test to wait for it.
+        # A write-to-all server waits half of its call timeout for the frozen server before it replies. The servers get
+        # a short timeout, so that the test does not wait long. The client gets the same timeout, so that it does not
+        # give up before the reply arrives.
         shared_timeout = ("--call-timeout-ms", "3000")
         for protocol, server_flags, client_flags in (("bully", (), ()), ("write-to-all", shared_timeout, shared_timeout)):
             with self.subTest(protocol):

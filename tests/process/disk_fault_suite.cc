@@ -130,8 +130,9 @@ TEST_F(DiskFaultSuite, J02_FailedSyncOnLeaderLosesNothing) {
   }
 }
 
-// The followers commit an entry that the stalled leader has sent but not stored, so the leader must not apply
-// it. After a power failure, the old leader restarts without the entry and receives it from the others.
+// The stalled leader has sent an entry but not stored it. The followers commit the entry, but the leader must
+// not apply it, because its own log lacks it (rule 3). After a power failure, the old leader restarts without
+// the entry and receives it from the others.
 TEST_F(DiskFaultSuite, J03_LeaderAppliesOnlyEntriesItHasStored) {
   const int leader = cluster_.wait_for_leader();
   sign_up_ann();

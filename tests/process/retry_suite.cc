@@ -453,8 +453,9 @@ TEST_F(RetrySuite, RejectsCreateAccountRetryWithDifferentPassword) {
   create.set_password("battery staple");
   const std::uint64_t term = cluster_.leader_term();
   auto outcome = client->create_account(create);
-  // Repeat the call if an election left the outcome of an attempt unknown. The client then reports an unknown
-  // outcome even if its next attempt is refused, because a wrong password leaves no stored result.
+  // An election can leave the outcome of an attempt unknown. The client's own retry cannot settle that
+  // outcome, because the refusal of a wrong password leaves no stored result. The call thus ends as Unknown,
+  // and the test has to repeat it.
   if (std::holds_alternative<client::Unknown>(outcome) && cluster_.leader_term() != term) {
     outcome = client->create_account(create);
   }

@@ -284,8 +284,8 @@ int count_conversations_of(const Cluster& cluster, const std::string& token) {
   return page ? page->conversations_size() : -1;
 }
 
-// Fills a new account's inbox with messages from the session token `dan`, and deletes that account. Returns
-// how many messages other users sent between the deletion and the end of the sweep.
+// Fills a new account's inbox with messages, which it sends with the session token `dan`, and deletes the new
+// account. Returns how many messages other users sent between the deletion and the end of the sweep.
 std::uint64_t count_sends_during_sweep(Cluster& cluster, const std::string& dan, int round) {
   constexpr int kSenders = 16;
   constexpr int kMessages = 4'000;

@@ -170,8 +170,9 @@ class MovingWatch : public ::testing::Test {
     ASSERT_TRUE(wait_until([&] { return faults_[static_cast<std::size_t>(node - 1)].is_stalled(); }));
   }
 
-  // Moves the watch to `node`, which has not applied all that the watch has received. Then waits until the
-  // node has sent two heartbeats or the watch has left it, and checks that the node sent no messages.
+  // Moves the watch to `node`, whose applied position is behind the watch's position. Then waits until the
+  // watch has received two watch heartbeats or has moved to another node, and checks that `node` sent no
+  // messages.
   void visit_lagging(int node) {
     // Make sure that the watch is ahead of the node. The node may still store a batch that it began before
     // its disk stalled, so wait for messages that are too new to be in that batch.

@@ -174,8 +174,8 @@ FieldTexts create_room_with_thread(Api& api, const User& admin, const service::M
 
 // For a method of rooms, threads, bots, hooks or push, returns the fields that a valid request needs besides
 // those that fill_valid() sets, such as the id of an existing bot. First sends a trial request, to check that
-// such fields are accepted. The trial may delete the room, bot or hook that it names, so the returned fields
-// name newly created ones.
+// the method accepts these extra fields. The trial may delete the room, bot or hook that it uses, so the
+// function then creates a second set of objects for the returned fields.
 FieldTexts prepare_extra_fields(Api& api, const User& admin, const service::MethodInfo& method,
                                 const Message& prototype) {
   const std::unique_ptr<Message> request(prototype.New());

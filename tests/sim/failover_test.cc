@@ -1,5 +1,5 @@
-// Tests in the simulator when a leader is replaced and how long that takes, after kills, disk stalls and full
-// disks (tests/scenarios.md, F7, J10, J11 and J19). Durations are in virtual microseconds.
+// Uses the simulator to test whether a leader is replaced after kills, disk stalls and full disks, and how
+// long that takes (tests/scenarios.md, F7, J10, J11 and J19). Durations are in virtual microseconds.
 #include "sim/scenarios/failover.h"
 
 #include <fmt/format.h>

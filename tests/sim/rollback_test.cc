@@ -62,8 +62,9 @@ RollbackRoles restore_follower(SimulatedCluster& cluster) {
 }
 
 // Calls restore_follower() on 20 seeded clusters, and runs `scenario` once the restored node has learned the
-// new term. A cluster is skipped if that does not happen: its new leader saved the length of that node's log
-// before the power failure, and so detects the rollback at once.
+// new term. In some clusters, the new leader saves the length of the follower's log before restore_follower()
+// cuts the power. That leader detects the rollback at once, so the restored node never learns the new term.
+// Such clusters are skipped.
 //
 // `scenario` must crash the new leader. Neither of the two remaining nodes then has the newest committed
 // entries, so they must not elect a leader.

@@ -8,8 +8,9 @@
 namespace parley::chat {
 namespace {
 
-// Whether the command may post through the hook. A reply comes from a node and not from a client, so it needs
-// no secret. A rotation of the hook's secret during a call therefore does not lose the call's reply.
+// Whether the command may post through the hook. An incoming hook requires its secret. Other hooks post only
+// the bot's replies, which come from a node and so need no secret. A reply is therefore not lost if the
+// secret is rotated while the node is calling the hook's URL.
 bool may_post_through(const Hook& hook, const PostHookMessage& command) {
   return hook.kind == HookKind::incoming ? !command.is_reply() && command.secret == hook.secret
                                          : command.is_reply();

@@ -8,9 +8,9 @@
 namespace parley::chat {
 namespace {
 
-// Reactions and earlier texts are stored under the position of the command that added them, but one
-// ImportMessage adds many of them. They get the negative position -`distance` instead, which sorts before all
-// later changes and cannot collide with them. SQLite stores a Position as a signed number.
+// Reactions and earlier texts are stored under the position of the command that added them. One ImportMessage
+// adds many, and each needs its own position, so each gets a negative position, -`distance`. SQLite stores a
+// Position as a signed number, so these positions sort before all later changes and cannot collide with them.
 Position position_before_log(std::uint64_t distance) { return Position(0 - distance); }
 
 // Returns the message with this import key, provided that it still exists and is in the command's

@@ -294,9 +294,9 @@ class CommandExecutor {
   // Deleting files (chat/apply/apply_file_deletion.cc).
   [[nodiscard]] CommandResult apply(const DeleteFile& command);
   [[nodiscard]] CommandResult apply(const DeleteAccountFiles& command);
-  // Deletes the file, and announces that with one event for each message or picture that used it. A log
-  // position can have only one stored event, so a task records the events in later commands. If `request` is
-  // given, the current command records the first event itself.
+  // Deletes the file. Each message or picture that used the file gets one event. A log position can have only
+  // one stored event, so a task records the events in later commands. If `request` is not null, the current
+  // command records the first of these events itself, with the id of that request.
   void delete_file(const FileRow& row, AccountId actor, const RequestKey* request);
   void remove_file_name(MessageId id, FileId file);
   // Records the event for the deleted file's next holder (a message, account or room that used the file), and

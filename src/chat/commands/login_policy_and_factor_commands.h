@@ -135,11 +135,14 @@ struct SetRecoveryCodes {
   }
 };
 
-// Exchanges a login ticket for a session. The service has verified the authenticator app's code or the
-// passkey's signature, whereas the state machine checks a recovery code itself. The state machine refuses a
-// code that was used before. It also refuses a passkey whose signature count was above 0 and has not risen. A
-// wrong code from an authenticator app is proposed too, with neither a factor nor a recovery hash, so that it
-// is counted before the caller learns the result. A ticket from ApproveDeviceLogin needs no second factor.
+// Exchanges a login ticket for a session. A ticket from ApproveDeviceLogin needs no second factor.
+//
+// The service has already verified an authenticator app's code or a passkey's signature. The state machine
+// checks a recovery code itself, and refuses a code of either kind that was used before. It also refuses a
+// passkey whose signature count has not risen, unless the stored count is 0.
+//
+// The service also proposes this command for a wrong code from an app, with neither a factor nor a recovery
+// hash, so that the failure is counted before the caller learns the result.
 struct CompleteLogin {
   static constexpr std::uint32_t kNumber = 73;
   static constexpr StateFormat kSinceFormat = StateFormat::ninth;

@@ -5,9 +5,9 @@
 namespace parley::chat {
 namespace {
 
-// Returns true if no cache of a Reader depends on the table. Omitting such a table from this list only costs
-// speed: each change to the table then clears all caches. `file` is listed because a message with files is
-// never cached, and `seat` because room memberships are always read from SQLite.
+// Returns true for the tables on which no cache of a Reader depends. If such a table is missing below, each
+// change to it clears all caches, which is slower but still correct. `file` is listed because a message with
+// files is never cached, and `seat` because room memberships are always read from SQLite.
 bool is_irrelevant_to_caches(ReplicatedTable table) {
   using enum ReplicatedTable;
   switch (table) {

@@ -84,8 +84,9 @@ StateHasher::~StateHasher() { sqlite3_preupdate_hook(db_.getHandle(), nullptr, n
 void StateHasher::reset(const StateRow& row, const StoredHash& stored) {
   hints_ = {};
   scan_.reset();
-  // Drop the pending rehash requests. If the rollback undid the entry that made a request, applying that
-  // entry again repeats the request. Otherwise this node reports no hash for that state comparison.
+  // A rollback drops the pending rehash requests. If the entry that made a request was rolled back, applying
+  // that entry again repeats the request. If the entry was already committed, this node reports no hash for
+  // that state comparison.
   requests_.clear();
   // The stored hash is valid only if it has this release's version and was stored at the applied position.
   // The positions differ if an older release, which does not update the hash, has applied entries since.
@@ -110,10 +111,11 @@ RehashStatus StateHasher::rehash(int max_rows) {
   }
   const std::uint64_t rehashed_sum = scan_->sum();
   scan_.reset();
-  // Each request asks for the hash that reading all rows would have given at an earlier position, but the
-  // scan yields that sum only for the current position. Applying an entry changes the incrementally updated
-  // sum and the true sum by the same amount, so the difference between the two is the same at every position.
-  // Adding that difference to the incremental hash from the requested position therefore gives the result.
+  // Each request asks for the hash that a scan of all rows would have given at an earlier position. The scan,
+  // however, gives the sum of the row hashes only at the current position. Applying an entry changes the
+  // incremental sum (`sum_`) and the sum that a scan would give by the same amount, so their difference is
+  // the same at every position. The requested hash is therefore the incremental hash at the requested
+  // position plus that difference.
   const std::uint64_t difference = rehashed_sum - sum_;
   const bool was_known = std::exchange(is_known_, true);
   for (const RehashRequest& request : std::exchange(requests_, {})) {

@@ -1,6 +1,6 @@
 // StateHasher maintains the state hash (rule 13), which is the sum, modulo 2^64, of the hashes of all rows in
 // the replicated tables. SQLite's preupdate hook reports the old and new values of every row that changes, so
-// the sum stays current without any help from the code that changes the tables.
+// the code that changes the tables does not have to update the sum.
 //
 // A rehash computes the sum again from the stored rows, in bounded steps. It detects rows that something
 // other than the log has changed. Private to src/chat. Used only on the apply thread.
@@ -48,9 +48,9 @@ class StateHasher {
 
  private:
   void on_change(int operation, const char* table);
-  // Adds `delta` to the running sum, and also to the rehash if that has already passed the row. `is_new`
-  // tells whether `delta` belongs to the row's new or old values. `delta` is nullopt if the row could not be
-  // read.
+  // Adds `delta` to the running sum. If a rehash is in progress and has already scanned the changed row, also
+  // adds `delta` to the sum of that rehash. `is_new` says whether `delta` belongs to the row's new or old
+  // values. `delta` is nullopt if the row could not be read.
   void apply_delta(ReplicatedTable table, bool is_new, std::optional<std::uint64_t> delta);
 
   SQLite::Database& db_;
@@ -61,8 +61,9 @@ class StateHasher {
   std::optional<RowHashScan> scan_;
   struct RehashRequest {
     Position position;
-    // The incrementally updated hash at `position`. Any error in `sum_` is also in this value, so rehash()
-    // obtains the true hash at `position` by adding the difference between the rehashed sum and `sum_`.
+    // The incrementally updated hash at `position`. If `sum_` is wrong, this value is wrong by the same
+    // amount. When the scan ends, rehash() adds (rehashed sum - `sum_`) to this value to get the true hash at
+    // `position`.
     std::uint64_t value = 0;
   };
   std::vector<RehashRequest> requests_;

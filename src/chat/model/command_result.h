@@ -33,8 +33,8 @@ enum class Verdict : std::uint8_t {
   // verdict is final, because such an id is never accepted again.
   request_id_forgotten = 7,
   // The time in the request id is more than 60 s in the future. This verdict leaves no stored result, because
-  // deleting a stored result makes all lower request ids count as forgotten. Here that would include every id
-  // up to that future time.
+  // deleting that result later would make all lower request ids count as forgotten, including every id up to
+  // that future time.
   request_id_ahead = 8,
   // An earlier attempt of this CreateAccount created `account` at `position`, but its session has a different
   // token, so this attempt's token is not valid. The node must verify the password. If the password is

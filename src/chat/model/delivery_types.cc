@@ -49,9 +49,10 @@ Notice part_after(const Notice& notice, Position position) {
       id = MessageId();
     }
   }
-  // If the loop has removed an id, `newest` lists all messages after `position`, so `listed` is the exact
-  // count. Otherwise an unknown number of unlisted messages may follow `position` too. Only the notice's
-  // first message is certain not to follow it, so use the old count minus one as an upper bound.
+  // If `newest` now has an empty element, it lists all messages after `position`, so `listed` is the exact
+  // count. Otherwise an unknown number of unlisted messages may follow `position` too. The old count minus
+  // one is then an upper bound, because the notice's first message is at or before `position` (see the check
+  // above).
   part.count = listed == part.newest.size() ? std::max(listed, notice.count - 1) : listed;
   if (part.count == 1) {
     part.first_unix_ms = part.last_unix_ms;

@@ -1,9 +1,10 @@
 // Lanes: the groups into which a conversation's messages are indexed. Private to chat.
 //
-// A message in a direct conversation belongs to exactly one lane, which is a combination of four bits: which
-// of the two accounts sent the message, whether it was read, and whether the sender or the recipient has
-// deleted it from their own view. An account's view of the conversation is a merge by id of a few whole
-// lanes. Listing it therefore skips no deleted rows, and unread messages need no separate index.
+// A message in a direct conversation belongs to exactly one lane. Four bits of the lane's number record which
+// of the two accounts sent the message, whether it was read, whether the sender has deleted it from their own
+// view, and whether the recipient has done so. An account's view of the conversation consists of a few whole
+// lanes, merged by id. Listing that view therefore never has to skip deleted rows, and unread messages need
+// no separate index.
 #pragma once
 
 #include <cstdint>

@@ -29,8 +29,8 @@ using RoomId = ConversationId;
 using MessageId = base::StrongId<struct MessageIdTag>;
 // The position of the entry that began the file's upload.
 using FileId = base::StrongId<struct FileIdTag>;
-// The version is none while an account has no password. A bot never has one. The version is 1 when an account
-// is created with a password or later gets one, and increases with each change of the password.
+// The version of an account's password. It starts at 1 when the account gets a password, and increases with
+// each change. It is none while the account has no password. A bot never has one.
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
 
 // Determines which tables a state has and which rules commands follow (docs/state-machine.md).
@@ -160,8 +160,8 @@ struct Message {
   std::string body;
   std::int64_t sent_at_unix_ms = 0;
   bool read = false;
-  // In text form. Only the message's author may see it: a query leaves it empty for other viewers. In an
-  // event it is set for all recipients, and must be removed before the event is sent to anyone but the
+  // The request id of the send, as text. Only the message's author may see it, so a query leaves it empty for
+  // other viewers. An event contains the id, which must be removed before the event is sent to anyone but the
   // author. Empty for an imported message.
   std::string request_id;
   SharedDetails details;

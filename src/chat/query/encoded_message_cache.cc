@@ -67,9 +67,9 @@ bool EncodedMessageCache::are_met(const Conditions& conditions, Store& store, Ac
          std::ranges::all_of(conditions.quoted, is_unchanged_and_visible);
 }
 
-// Returns the conditions under which a message with these details may be served from the cache. Also adds the
-// messages that it quotes to `quoted_`. invalidate() removes a message from there when it changes, which
-// makes are_met() fail for every cached message that quotes it.
+// Returns the conditions under which a message with these details may be served from the cache. Also records
+// the quoted messages in `quoted_`. When a quoted message changes, invalidate() removes it from `quoted_`.
+// are_met() then fails for every cached message that quotes the changed message.
 EncodedMessageCache::Conditions EncodedMessageCache::conditions_of(const MessageDetails& details,
                                                                    Store& store) {
   Conditions conditions{.encoded_at = store.state_row.applied};

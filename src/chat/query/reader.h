@@ -289,10 +289,11 @@ class Reader {
                                                               const std::vector<Notice>& notices);
   [[nodiscard]] base::Result<std::optional<DueCall>> due_call(HookId id, MessageId message);
 
-  // Returns the stored result for the command's request id, rebuilt for this command, if the result belongs
-  // to the command's account or session. The service calls this before it refuses a write itself, for example
-  // because the session has ended, and before it verifies a write's password. A retry thus gets its first
-  // result (rule 5). A check of the session must use the same read snapshot as this call.
+  // Returns the stored result for the command's request id, if that result belongs to the command's account
+  // or session. Fields that are not stored are filled in from `command`. The service calls this before it
+  // verifies a write's password, and before it refuses a write without proposing it, for example because the
+  // session has ended. A retry thus gets its first result (rule 5). The caller must check the session in the
+  // same read snapshot, so that both answers describe the same state.
   [[nodiscard]] base::Result<std::optional<CommandResult>> stored_result(const Command& command);
 
   // Returns the events of all accounts after `after`, up to `until` or the end of the snapshot, so that one

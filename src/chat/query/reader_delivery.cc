@@ -41,9 +41,10 @@ class PushCheck {
     if (notice.count <= listed) {
       return;
     }
-    // The notice does not list its older messages. If all the listed messages are unread, assume that the
-    // older ones are too. If none of the listed messages is due any more, for example because they were
-    // deleted or the notification level has changed, an older message may still be due.
+    // The notice lists only its newest messages. If all of those are unread, assume that the older ones are
+    // unread too. A listed message can also be neither read nor due, for example because it was deleted or
+    // the notification level has changed. If that applies to all listed messages, examine the older ones,
+    // which may still be due.
     if (unread == listed) {
       unlisted_count_ += notice.count - listed;
     } else if (unread == 0 && !has_read_any) {

@@ -296,8 +296,9 @@ class SearchIndex::IndexFile {
       progress_.events < end ? apply_events(store) : index_messages(store);
     }
     // The index can be ahead of the state, for example while the node reapplies entries that state.db lost in
-    // a power failure. Postpone removing the messages of deleted accounts until both are at the same
-    // position. An older state could show a deleted account as alive, so its messages would stay indexed.
+    // a power failure. Postpone removing a deleted account's messages until the state has caught up. The
+    // removal runs once per account, and keeps readable messages. In an older state the account may not be
+    // deleted yet, so its messages would stay indexed.
     const bool may_clear = progress_.events == end;
     if (may_clear) {
       clear_deleted_account(store);

@@ -147,9 +147,9 @@ struct SearchShards::Shard {
   void merge_segments() { db.exec("INSERT INTO " + table + " (" + table + ") VALUES ('optimize')"); }
 
   // Returns the id of the filter's row in the table of changes. The id is the shard's size, negated so that
-  // it cannot be a message id. Using the size invalidates an outdated filter, which would make searches miss
-  // newly added terms: every insert increases the size, so the old row is no longer found. This works even if
-  // the insert was made by an older Parley release that has no filters.
+  // it cannot be a message id. An insert makes the filter outdated, and searches that used that filter would
+  // miss the new terms. But every insert increases the size, so the outdated filter's row is no longer found.
+  // This works even if the insert was made by an older Parley release that has no filters.
   [[nodiscard]] std::int64_t filter_id() const { return -static_cast<std::int64_t>(row.size_bytes); }
 
   // Sets `has_filter` without reading the filter itself.

@@ -2,11 +2,13 @@
 // of message ids and has a target size. Private to src/chat. Used only on the search thread.
 //
 // A shard is a contentless FTS5 table without word offsets: it stores only the list of message ids for each
-// term. Such a table cannot delete a row. An ordinary FTS5 table would not help, because it leaves the
-// deleted words in the file, and FTS5's secure-delete option needs SQLite 3.42. So each shard has a second
-// table, which lists the messages that were replaced or erased. A shard with such changes is dirty. A purge
-// reads the terms of all other messages back from the shard, writes them and the replacements to a new shard,
-// and drops both old tables. Sharding makes the cost of that independent of the size of the index.
+// term. Such a table cannot delete a row, so each shard has a second table, which lists the messages that
+// were replaced or erased. A shard with such changes is dirty. A purge reads the terms of the unchanged
+// messages back from the shard, and writes them and the replacements to a new shard. It then drops the old
+// shard and its table of changes. The cost of a purge thus depends on the size of a shard, not of the index.
+//
+// An ordinary FTS5 table can delete rows, but leaves the deleted words in the file. FTS5's secure-delete
+// option removes them, but needs SQLite 3.42.
 //
 // Each shard except the last gets a TermFilter of its words and tags when it is full or has been purged, so
 // that a search can skip the shard without an FTS5 query. Adding any terms to the shard invalidates the

@@ -11,13 +11,13 @@
 namespace parley::chat {
 namespace {
 
-// A word of at most this many bytes, such as "the" or "会", is *short*. The prefix in a search such as "pla*"
-// has at least this many bytes (see kMinPrefixBytes in search_query.cc).
+// A word of at most this many bytes, such as "the" or "会", is *short*. pair_term() hashes this many bytes
+// of a search prefix, so the value must not exceed kMinPrefixBytes in search_query.cc.
 constexpr std::size_t kShortWordBytes = 3;
-// To find phrases, the index stores a hash of every two adjacent words (see pair_term()). This is the number
-// of possible hash values. A small number keeps the index small, because FTS5 stores the gaps between the ids
-// of the messages that have a term. About 3% of all 200-byte messages have any given hash value, so a gap
-// usually fits in one byte.
+// The number of possible hash values for two adjacent words. The index stores these hashes to find phrases
+// (see pair_term()). Few values keep the index small: more messages then share each value, and FTS5 stores
+// only the gaps between the ids of those messages. About 3% of all 200-byte messages have any given hash
+// value, so a gap usually fits in one byte.
 constexpr std::uint32_t kPairHashes = 1'024;
 // The number of hash values if both words are short, as in "of the". Such words occur in many messages, so a
 // search relies on the pair's hash to narrow the candidates, and that hash must collide less often.
@@ -97,8 +97,9 @@ void FtsQuery::add_phrase(const SearchQuery::Phrase& phrase) {
       append_operand(slow_part, "AND", fts_string(words[at]) + '*');
       if (at > 0) {
         // A search for "in the*" must match both "in the" and "in theory". Their pair terms differ, because
-        // pair_term() uses a separate range of hash values if both words are short. So also accept the term
-        // for a longer second word. Only its first 3 bytes are hashed, so 'x' can stand for any ending.
+        // pair_term() uses a separate range of hash values if both words have at most 3 bytes. So also accept
+        // the term for a longer second word. Only the first 3 bytes of that word are hashed, and a prefix has
+        // at least 3 bytes, so 'x' can stand for any ending.
         append_operand(pair, "OR",
                        pair_term(words[at - 1], std::string(words[at]) + 'x', TextLength::short_text));
       }

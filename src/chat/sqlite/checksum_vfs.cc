@@ -490,8 +490,9 @@ int ChecksumVfs::State::try_to_save(const std::string& path, DatabaseChecksums& 
 }
 
 // Saves the changed checksums. If that fails, empties the checksum file, because having no checksums is
-// better than having wrong ones. A file that cannot be opened keeps the salt of an earlier WAL in its header,
-// from which load() can tell which of its checksums are outdated.
+// better than having wrong ones. If the file cannot even be opened, it stays as it is. That is safe, because
+// its header has the salt of SQLite's WAL at the last save, from which load() can tell which checksums are
+// outdated.
 int ChecksumVfs::State::save(const std::string& path, DatabaseChecksums& database) const {
   if (try_to_save(path, database) == SQLITE_OK) {
     return SQLITE_OK;

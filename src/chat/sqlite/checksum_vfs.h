@@ -39,9 +39,9 @@ class ChecksumVfs {
   // Starts clearing the pages that checkpoints write to the open database at `path`. The database must meet
   // the requirements of with_unallocated_space_cleared().
   void begin_clearing(const std::string& path);
-  // Clears up to `count` pages that are already in the database file, starting with page `first` (counted
-  // from 0). `writer` must use a ChecksumVfs, and no checkpoint may run during the call. Returns whether
-  // further pages follow, or a SQLite error code.
+  // Zeroes the unallocated space in up to `count` pages that are already in the database file, starting with
+  // page `first` (counted from 0). `writer` must use a ChecksumVfs, and no checkpoint may run during the
+  // call. Returns whether further pages follow, or a SQLite error code.
   [[nodiscard]] static std::expected<bool, int> clear_stored_pages(sqlite3& writer, std::size_t first,
                                                                    std::size_t count);
   // Makes SQLite reread its WAL, so that the next checkpoint copies all frames to the database again. After a

@@ -11,8 +11,9 @@
 namespace parley::chat {
 
 // A b-tree page is recognized by its first byte, which is at least 2. Overflow and freelist pages begin with
-// a big-endian page number, so they could be mistaken for b-tree pages in a database of 2^25 pages. This
-// limit (96 GiB) leaves a margin for the pages that exist only in SQLite's WAL.
+// a four-byte big-endian page number, whose first byte reaches 2 at page 2^25. The database must therefore
+// have fewer pages than that. This lower limit (96 GiB) leaves a margin for the pages that exist only in
+// SQLite's WAL.
 inline constexpr std::size_t kMaxClearablePages = 3UL << 23U;
 
 // Returns a copy of `page` with zeros in its unallocated space. Returns nullopt if that would change nothing,

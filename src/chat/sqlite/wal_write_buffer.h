@@ -1,9 +1,9 @@
 // WalWriteBuffer combines the writes of one commit to SQLite's WAL. SQLite writes each frame with two system
 // calls, one for its header and one for its page, and those calls cost more than copying the bytes.
 //
-// The header of a commit's last frame flushes the buffer, and that frame's page is written directly. So all
-// frames are in the file, and SQLite has seen any error, before readers can see the commit. Private to
-// src/chat. Not thread-safe.
+// When SQLite writes the header of a commit's last frame, the buffer is flushed. That frame's page is then
+// written directly to the file. So before readers can see a commit, all its frames are in the file, and any
+// write error has been returned to SQLite. Private to src/chat. Not thread-safe.
 #pragma once
 
 #include <sqlite3.h>

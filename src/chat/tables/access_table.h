@@ -1,8 +1,8 @@
-// AccessTable holds the registration setting, the chat's name, each account's status, links, and the
-// sessions' devices.
+// AccessTable holds the registration setting, the chat's name, the invitation and password reset links, each
+// account's status, and the sessions' devices.
 //
-// The tables exist from state format 2 on, and those for the chat's name and the rooms of invitations from
-// format 5 on. Private to chat, and used only on the thread that owns the Store.
+// The tables exist from state format 2 on. Format 5 adds the chat's name and the rooms that an invited
+// account joins. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <expected>

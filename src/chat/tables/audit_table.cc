@@ -38,9 +38,10 @@ std::uint64_t subject_column_of(const AuditEntry& entry) {
   return entry.room.is_none() ? entry.subject.value() : entry.room.value();
 }
 
-// The column `link` holds the id of a link or, in an entry about a bot, the id of the bot's token, hook or
-// room. For `set_retention`, it holds the period in days. Reading a row copies that column into both
-// `entry.link` and `entry.object`. This function clears whichever of the two does not apply.
+// Reading a row copies the column `link` into both `entry.link` and `entry.object`. This function clears the
+// copies that do not apply. A link's id belongs in `entry.link`. The id of a bot's token or hook, and the
+// period in days of `set_retention`, belong in `entry.object`. The id of a bot's room belongs in neither,
+// because the query has already put it into `entry.room`.
 void interpret_link_column(AuditEntry& entry) {
   const bool is_about_bot = entry.action >= AuditAction::created_bot;
   if (is_about_bot) {

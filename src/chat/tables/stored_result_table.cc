@@ -274,8 +274,8 @@ StoredResultTable::WrittenBounds& StoredResultTable::written_bounds() {
   return *written_bounds_;
 }
 
-// Returns the stored result of the request, if there is one. Request ids begin with a timestamp, so a new id
-// is usually higher than all ids in SQLite except the most recent ones, and needs no query.
+// Returns the request's stored result, if any. A new id usually needs no query: a Bloom filter rules out the
+// recent ids, and the new id is higher than all older ids in SQLite, because ids begin with a timestamp.
 std::optional<StoredResult> StoredResultTable::find(const base::RequestId& id, ResultOwner owner) {
   const bool may_be_recent = recent_id_suffixes_.test(id_suffix(id));
   if (may_be_recent) {
@@ -319,9 +319,10 @@ void StoredResultTable::erase(const Key& key) {
   StatementRun(erase_, to_sql_blob(key.id.bytes), key.owner.key).execute();
 }
 
-// Returns the keys of the `limit` stored results with the lowest request ids. It flushes the buffered rows to
-// SQLite only if one of them could be among those. Once the table is full, each new result causes a call that
-// finds an old result to delete, and a flush in each of those calls would defeat the batching.
+// Returns the keys of the `limit` stored results with the lowest request ids. The buffered rows are flushed
+// to SQLite only if a buffered row could belong in the result. Once the table is full, this function is
+// called for each new result, to find an old result to delete. A flush in each call would defeat the
+// batching.
 std::vector<StoredResultTable::Key> StoredResultTable::lowest(std::size_t limit) {
   std::vector<Key> keys = lowest_written(limit);
   if (lowest_pending_ && limit > 0 && (keys.size() < limit || keys.back().id >= *lowest_pending_)) {

@@ -102,8 +102,8 @@ class StoredResultTable {
   [[nodiscard]] std::vector<Key> lowest_written(std::size_t limit);
 
   InsertBuffer<Row> pending_;
-  // A Bloom filter of the ids of the latest few thousand results, including all in `pending_`. The last two
-  // bytes of a request id select one bit. If that bit is clear, the id is not among those results.
+  // A Bloom filter of the ids of the latest results (up to a few thousand), including all in `pending_`. The
+  // last two bytes of a request id select one bit. If that bit is clear, the id is not among those results.
   std::bitset<1U << 16U> recent_id_suffixes_;
   std::size_t recent_id_count_ = 0;
   std::optional<base::RequestId> lowest_pending_;  // The lowest buffered id. Absent if the buffer is empty.

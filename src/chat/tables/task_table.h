@@ -77,8 +77,9 @@ class TaskTable {
     const auto task = first();
     return task && task->kind >= kFirstUrgentTask && task->kind <= kLastUrgentTask;
   }
-  // Whether a task is queued for an erasure, a retention pass, or the deletion of a room or of sent files.
-  // Only the tasks' kinds are checked, so `rename_groups` for a renamed account counts too.
+  // Whether a task is queued for an erasure, a retention pass, or the deletion of a room or of sent files. An
+  // erasure and the renaming of an account both queue `rename_groups`, so the result is also true after a
+  // renaming.
   [[nodiscard]] bool is_erasing();
   // Whether any task of the account's erasure remains.
   [[nodiscard]] bool has_erasure_of(AccountId account);

@@ -1,6 +1,7 @@
 // OutageDetector produces the outages that `parley bench failover` reports. It matches the gaps between
-// acknowledgements with the changes of leader. A change of leader forms one outage with the gaps and further
-// changes close to it. Any other gap is reported only if it is long enough. The detector reads no clock.
+// acknowledgements with the changes of leader. A change of leader forms one outage with the gaps and other
+// changes near it. A gap without a change of leader is reported only if it is long enough. The detector reads
+// no clock.
 //
 // Not thread-safe.
 #pragma once

@@ -200,7 +200,7 @@ ExitCode report_rotation_failure(const base::Error& error, bool as_json) {
 }
 
 // Checks, before node `id` is removed, that the local node can rotate the CA afterwards. Fails if the local
-// node refuses the query about rotations, does not respond in time, or is itself node `id`.
+// node answers GetCaRotation with a permanent error, does not respond in time, or is itself node `id`.
 base::Result<void> check_rotation_after_removal(const std::string& data, std::uint32_t id,
                                                 std::chrono::milliseconds timeout) {
   if (const auto rotation = query_rotation(data, {.timeout = kRotationProbeTimeout});

@@ -83,8 +83,8 @@ void print_backup_table(const std::vector<ListedBackup>& backups) {
   }
 }
 
-// Prints the state of the scheduled backups: any warning or failure, and the running or next backup. First it
-// names each repository whose newest backup is missing from `backups`, such as a folder on another machine.
+// Prints each repository whose newest backup is missing from `backups`, such as a folder on another machine.
+// Then prints the state of the scheduled backups: any warning or failure, and the running or next backup.
 void print_backup_schedule(const v1::BackupStatus& schedule, const std::vector<ListedBackup>& backups) {
   for (const v1::BackupPlace& place : schedule.places()) {
     if (std::ranges::find(backups, place.newest_name(), &ListedBackup::name) == backups.end()) {

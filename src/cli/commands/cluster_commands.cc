@@ -127,9 +127,10 @@ bool is_still_checking_files(const v1::NodeFiles& node, const v1::VerifyNodesRes
   });
 }
 
-// Polls until every running node has checked all its chunks. The loop needs no sleep, because the node delays
-// each response while a check is unfinished. Fails if a node makes no progress for three times the call's
-// timeout. Returns an empty response if the node's release cannot verify files.
+// Polls the local node until every running node has checked all its chunks. The loop needs no sleep, because
+// the local node delays each response while a check is unfinished. Fails if the awaited check makes no
+// progress for three times the call's timeout. Returns an empty response if the local node's release cannot
+// verify files.
 base::Result<v1::VerifyFilesResponse> verify_files(client::AdminClient& admin,
                                                    const client::AdminCallOptions& call,
                                                    const v1::VerifyNodesResponse& states,

@@ -151,12 +151,13 @@ ExitCode report_unfinished_retry(const CliContext& context, const args::ParsedCo
        request_id->second});
 }
 
-// Determines how the process exits after the command has returned `code`. If a signal interrupted the command
-// and `code` is ExitCode::unavailable, the process terminates by that signal, so that a surrounding shell
-// loop stops too. If not, and printing to standard output has worked, the result is `code`. If printing has
-// failed, this function reports that, and the first rule that applies decides:
-// - If the output held a new secret (see record_printed_secret()), the result is ExitCode::usage, because the
-//   secret is lost.
+// Determines how the process exits after the command has returned `code`, and reports a failure to print to
+// standard output. The first rule that applies decides:
+// - If a signal interrupted the command and `code` is ExitCode::unavailable, the process terminates by that
+//   signal, so that a surrounding shell loop stops too.
+// - If printing worked, the result is `code`.
+// - If the lost output held a new secret (see record_printed_secret()), the result is ExitCode::usage,
+//   because the secret is lost too.
 // - If the command's change in the cluster succeeded (see has_written()), the result is `code`. A failure
 //   code would make a script retry, and so repeat that change.
 // - Otherwise ExitCode::done becomes ExitCode::usage, and other codes stay as they are.

@@ -12,8 +12,8 @@ namespace parley::cli {
 namespace {
 
 // Given the request id of the write that uses the files, such as a SendMessage, returns the request id for
-// creating file number `file_index`. The function is its own inverse. Without --request-id, upload_one() uses
-// that to derive the write's request id from the id that the client generated for the first file. The
+// creating file number `file_index`. The function is its own inverse. Without --request-id, the client
+// generates the first file's request id, and upload_one() derives the write's request id from it. The
 // function changes the last seven bytes, so the result does not collide with ids that a script makes by
 // counting up.
 std::string derive_request_id(const std::string& request_id, std::size_t file_index) {
@@ -58,8 +58,8 @@ base::Result<void> upload_one(CliContext& context, const LocalFile& local, const
                                      return local.read(offset_bytes, size_bytes);
                                    });
   // NOT_FOUND means that the file has been deleted in the cluster. If this command is a retry, its earlier
-  // run may have completed the upload and the write before that deletion. So continue, and let the write
-  // report the outcome.
+  // run may already have uploaded the file and made the write that uses it, such as a SendMessage. So
+  // continue, and let the retry of that write report the outcome.
   return !done && done.error().code == base::Code::not_found ? base::Result<void>() : done;
 }
 

@@ -103,10 +103,10 @@ class Installation {
         reporter_(reporter),
         service_(machine) {}
 
-  // Runs the steps in order, and reverses them if one fails. The new settings make the node reachable from
-  // the network, so they are written only after prepare_data() has made registration in a new chat require an
-  // invitation. Even a power failure therefore cannot leave a chat in which any stranger can register. After
-  // such a failure, the next `parley setup` continues the installation.
+  // Runs the steps in order, and reverses them if one fails. For a new chat, prepare_data() restricts
+  // registration to invited people. The new settings make the node reachable from the network, so they are
+  // written only after that step. Even a power failure therefore cannot leave a chat in which any stranger
+  // can register. After a power failure, the next `parley setup` continues the installation.
   base::Result<void> run() {
     for (const auto step :
          {&Installation::stop_node_for_new_data, &Installation::make_folders,
@@ -527,10 +527,10 @@ class Installation {
     return plan_.data_step == DataStep::join ? start_and_join() : service_.start(reporter_.stop);
   }
 
-  // Starts the node, and waits until it has contact with the cluster that it joins. A failure makes the
-  // caller undo the setup, which deletes the node's data. So this function fails only if the node has
-  // received nothing from the cluster. After the first contact, the node may become a voter, and the cluster
-  // may depend on its data.
+  // Starts the node, and waits until it has contact with the cluster that it joins. After the first contact,
+  // the node may become a voter, and the cluster may depend on its data. A failure makes the caller undo the
+  // setup, which deletes that data. So this function fails only if the node has received nothing from the
+  // cluster.
   base::Result<void> start_and_join() {
     const auto read_record = [this] {
       return base::read_regular_file(base::membership_record_path(paths_.tls)).value_or("");
@@ -545,10 +545,10 @@ class Installation {
     if (contacted) {
       return {};
     }
-    // The start was interrupted, or the wait has failed, but the node may have joined the cluster at the last
-    // moment, and then its data must be kept. A node that has joined rewrites the membership record, at the
-    // latest while it stops. So stop the node, and if the record has changed, restart it and count the join
-    // as successful. complete_setup() reports a failed restart.
+    // The start was interrupted, or the wait has failed. The node may still have joined the cluster at the
+    // last moment, and its data must then be kept. A node that has joined rewrites the membership record
+    // before it exits. So stop the node and compare the record. If the record has changed, restart the node
+    // and count the join as successful. complete_setup() reports a failed restart.
     if (service_.stop() && read_record() != record_before) {
       std::ignore = service_.start({});
       return {};

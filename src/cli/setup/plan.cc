@@ -311,9 +311,9 @@ base::Result<void> check_planned_settings(const Machine& machine, const Plan& pl
 }
 
 // Checks a change of the backup encryption key while the backup location stays the same. All backups in one
-// location must use the same key, or all be unencrypted. Without a restore, a newly generated key is
-// therefore refused, and a key that the operator supplies causes a warning. In a restore, either key causes
-// at most a warning, because getting the chat back is more urgent than its next backup.
+// location must use the same key, or all be unencrypted. A newly generated key cannot match them, so it is
+// refused. A key that the operator supplies may match, so it only causes a warning. In a restore, even a
+// generated key causes at most a warning, because getting the chat back is more urgent than its next backup.
 base::Result<void> check_backup_key_change(const Request& request, const Machine& machine, Plan& plan) {
   if (!machine.has_data || request.join || !is_turned_on(plan.settings, "backup-to") ||
       plan.changes.contains("backup-to") ||

@@ -44,10 +44,10 @@ bool is_verified_same_origin(const Request& request) {
 }
 
 // Returns true if a GET or HEAD request may be served although its Host is not one of the cluster's
-// addresses. For these requests, the Host check is not a security measure, because they change nothing and
-// the web app's files are public. The check only shows the operator early that --advertise-http is missing.
-// It is skipped in the two cases in which the web app works without that setting:
-// - The browser uses TLS or a loopback address, which shows in the header Sec-Fetch-Site.
+// addresses. For GET and HEAD, the Host check is not a security measure, because such requests change nothing
+// and the web app's files are public. The check only shows the operator early that --advertise-http is
+// missing. It is skipped in the two cases in which the web app works without that setting:
+// - The browser uses TLS or a loopback address. Browsers send the header Sec-Fetch-Site only in that case.
 // - A proxy has put its own name into Host. Most proxies send X-Forwarded-For or use HTTP/1.0, and browsers
 //   do neither.
 bool may_skip_host_check(const Request& request) {

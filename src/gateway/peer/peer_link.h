@@ -80,10 +80,11 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   // Disconnects because another link to the same peer replaces this one. This link dials again once the other
   // link is down.
   void yield_to_other_link();
-  // Begins to replace the connection if it uses certificates that a CA rotation has outdated. Returns true if
-  // there is nothing left to replace. The old connection carries the messages until the new one is
-  // established. Messages then wait in the queue until the peer has read the old connection to its end, so
-  // none is lost or reordered. If either step fails or times out, the old connection is closed anyway.
+  // Begins to replace the connection if it uses certificates that a CA rotation has outdated. The old
+  // connection carries the messages until the new one is established. Messages then wait in the queue until
+  // the peer has read the old connection to its end, so none is lost or reordered. If the new connection
+  // fails, or the peer does not finish reading in time, the old connection is closed anyway. Returns true if
+  // there is nothing left to replace.
   [[nodiscard]] bool renew_connection();
   // Closes the link permanently.
   void close();

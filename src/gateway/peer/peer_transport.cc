@@ -62,8 +62,8 @@ bool PeerContext::is_retired_ca(const std::string& fingerprint) const {
 }
 
 std::expected<void, std::string> PeerContext::admit(const node::Hello& peer) const {
-  // A node without a cluster id is new, unless it is a member that has lost its data. The handler must not
-  // receive the Hello of a refused node, because it would treat that Hello as a request to join.
+  // Refuse new nodes during a CA rotation. A node is new if it has no cluster id and is not a member that has
+  // lost its data. Check this before calling the handler, which would treat the Hello as a request to join.
   const auto& certificate_manager = options.tls_policy.certificate_manager;
   if (certificate_manager && !peer.has_cluster_id() && !members.contains(peer.self.id) &&
       certificate_manager->refuses_joins(std::time(nullptr))) {

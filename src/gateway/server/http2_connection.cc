@@ -184,10 +184,10 @@ void Http2Connection::drain() {
   }
 }
 
-// Extends the connection's timeouts if the client's TCP stack has acknowledged part of a backlog of output.
-// Such a client may answer a PING late, because the PING waits behind the backlog, first in this node's
-// kernel and then in the client's. This node cannot observe the wait in the client's kernel, so it waits up
-// to `idle_timeout` after the last progress for the PING's reply.
+// Extends the connection's timeouts if the client's TCP stack has acknowledged part of a backlog of output. A
+// client with a backlog may answer a PING late, because the PING queues behind the backlog, first in this
+// node's kernel and then in the client's. This node cannot observe the queue in the client's kernel. It
+// therefore lets the PING's reply arrive up to `idle_timeout` after the last progress.
 void Http2Connection::sample_progress(Time now) {
   if (!progress_.sample(*accepted_.socket, now)) {
     return;

@@ -91,8 +91,8 @@ std::string ascii_name(std::string name) {
   return name;
 }
 
-// Parses a Range header into the half-open interval [begin, end). Returns nullopt unless the header is one
-// valid byte range of a non-empty file. The caller then sends the whole file.
+// Parses a Range header into the half-open interval [begin, end). Returns nullopt if the file is empty, or if
+// the header cannot be parsed as one byte range. The caller responds to nullopt by sending the whole file.
 std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_range(std::string_view header,
                                                                    std::uint64_t size_bytes) {
   constexpr std::string_view kUnit = "bytes=";

@@ -54,8 +54,9 @@ Result<bool> History::store_unless_copy(Message& message) {
     return std::unexpected(earlier.error());
   }
   const auto content_of = [this](const Message& each) {
-    // If the key names an author, use that author, even if the message is attributed to a bot. The checksum
-    // below becomes part of the key, so it must equal the checksum that earlier releases compute.
+    // If the message's key names an author, use that author, even if the message is attributed to a bot. A
+    // checksum of `content` may be appended to the key below, so `content` must be the same as in earlier
+    // releases.
     const std::string author = directory_.message_keys_name_authors()
                                    ? each.key.substr(each.key.find(':') + 1)
                                    : directory_.at(each.author).key;

@@ -29,11 +29,11 @@ class History {
   [[nodiscard]] Report& report() { return report_; }
 
   // Adds a message, and returns the key that replies must refer to. There are four special cases:
-  // - A direct message from a third party moves to a private room, because only two people can write in a
-  // direct conversation.
+  // - Only two people can write in a direct conversation. A message there from anyone else, such as a bot,
+  //   moves to a private room.
   // - An empty message is skipped.
   // - A copy of an earlier message only adds its reactions and its pin to that message.
-  // - If a different message has the same key, the new key gets a checksum of the content as a suffix.
+  // - If a different message has the same key, a checksum of the content is appended to this message's key.
   [[nodiscard]] Result<std::string> add(Message message);
 
   // Reports each file below the folder `root` that `is_attachment` accepts, but that is attached to no

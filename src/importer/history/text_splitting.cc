@@ -9,8 +9,8 @@
 namespace parley::importer {
 namespace {
 
-// The longest line that counts as the start of a code block. Each part reserves space for two lines of this
-// length, to reopen one block and to close another.
+// The longest line that counts as the start of a code block. Each part of a split text reserves space for two
+// such lines, to reopen a block from the previous part and to close a block that continues in the next part.
 constexpr std::size_t kMaxFenceLineBytes = 64;
 constexpr std::size_t kMaxPieceBytes = base::kMaxBodyBytes - 2 * (kMaxFenceLineBytes + 1);
 

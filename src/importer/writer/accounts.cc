@@ -49,8 +49,8 @@ std::optional<std::string> Accounts::find_account(const Person& person, Role rol
     matched_.emplace(name, MatchedAccount{chat::AccountId(item->id), item->account_name});
     return item->account_name;
   }
-  // A link applies only to the first person with its name. An author whom the export does not list can have
-  // the same name as a listed person, and the listed person is added first.
+  // An entry of AccountLinks applies only to the first person with that name. An author who is missing from
+  // the export's user list can have the same name as a listed user, who is added first and gets the link.
   if (const auto link = links_.find(name);
       link != links_.end() && existing_.contains(link->second) && !matched_.contains(name)) {
     matched_.emplace(name, MatchedAccount{existing_.at(link->second).id, link->second});

@@ -51,9 +51,10 @@ Status MemberWriter::write(const Placement::Part& part) {
     return std::unexpected(people.error());
   }
   // A room that is private or hides its past gets new members only while its import is unfinished, and only
-  // if it has no message newer than this export's. Otherwise the new members could read messages that they
-  // never had access to, from a newer export or written here after the import. The import is unfinished if
-  // the room is still locked, or if it is not in use and none of the exported members has been added yet.
+  // if it has no message newer than this export's. Otherwise the new members could read messages that were
+  // not meant for them. Such messages come from a newer export, or were written in Parley after the import. A
+  // locked room's import is unfinished. An unlocked room's import is unfinished only if the room is not in
+  // use (see ImportTarget) and none of the exported members has been added yet.
   const bool has_newer_messages = part.target.newest_message_unix_ms > newest_message_unix_ms_;
   const bool is_unfinished =
       part.target.is_locked || (!part.target.is_in_use && people->size() == current.size());
@@ -98,10 +99,11 @@ Result<std::vector<PersonId>> MemberWriter::not_yet_added(const std::vector<Pers
   return people;
 }
 
-// Hides everything before the first visible message, and also everything up to the last hidden message. The
-// first bound is needed because the room can hold hidden messages from an earlier import that the source chat
-// has erased since. The second is needed because, if an older export is imported after a newer one, its
-// hidden messages get higher ids than the visible ones.
+// Returns the id up to which the room's messages are hidden from `person`. This is the greater of two ids:
+// - The id just before the first message that the person may see. This also covers messages from an earlier
+//   import that the source chat has erased since.
+// - The id of the last message that the person may not see. If an older export is imported after a newer one,
+//   such messages get higher ids than the visible ones.
 Result<chat::MessageId> MemberWriter::hidden_up_to(PersonId person) {
   const auto bound = conversation_.visible_after.find(person);
   if (bound == conversation_.visible_after.end()) {

@@ -29,9 +29,9 @@ class MessageWriter {
   [[nodiscard]] Result<KnownMessages> look_up_pending();
   // Returns true, after counting or reporting the message, if the message must not be sent.
   [[nodiscard]] bool skip(const Message& message, const KnownMessages& known);
-  // Puts a reply back into its thread if an earlier import added the thread's first message. Then removes and
-  // reports what the message cannot keep in its Placement::Part: a thread or a quote in another part, and, in
-  // an archive, `hidden_from`.
+  // Adapts the message to the part (conversation or archive) that receives it. If the export lacks a thread's
+  // first message but an earlier import added that message, a reply rejoins the thread. Removes and reports
+  // references to a thread or quote in another part, and `extras.hidden_from` in an archive.
   void fit_to_part(Message& message, const KnownMessages& known);
   [[nodiscard]] Result<std::vector<chat::FileId>> copy_files(Message& message);
   [[nodiscard]] Result<chat::ImportMessage> to_command(Message message, const KnownMessages& known);

@@ -1,9 +1,9 @@
-// A Placement decides where the history of one source conversation goes, and locks that place.
+// A Placement chooses the conversation that receives the history of one source conversation, and locks it.
 //
 // Parley shows messages in the order in which they were stored, so old messages cannot be inserted before
 // newer ones. The history can therefore consist of several *parts*: the conversation itself, and archives.
-// An archive is a read-only room that is created when the conversation or its latest archive cannot take the
-// new messages. Not thread-safe.
+// An archive is a read-only room. It is created when the messages that remain to be imported cannot be
+// appended to the conversation or to its latest archive. Not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -52,8 +52,8 @@ class Placement {
   // Locks the last part again. Returns false if that part cannot take the new messages, for example because
   // it has a message that was not imported, or one that is newer than `first_new`.
   [[nodiscard]] Result<bool> continue_last_part(const Message& first_new);
-  // Creates and locks the conversation itself, or takes over one with the same name or accounts. Returns
-  // false if the destination has such a conversation, but it cannot be taken over.
+  // Creates and locks the conversation, as opposed to an archive. Reuses an existing conversation with the
+  // same name or accounts if can_be_taken_over() allows that, and returns false if it does not.
   [[nodiscard]] Result<bool> create_conversation();
   // Runs `command`, and appends the locked part to parts(). Returns false if the destination refuses the
   // command with Verdict::import_conflict.

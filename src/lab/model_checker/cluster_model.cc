@@ -213,10 +213,11 @@ void ClusterModel::respond_if_unchanged(ClusterState& state, NodeIndex node, Mes
 
 CanonicalState ClusterModel::canonical(const ClusterState& state) {
   // Builds the key under which the search recognizes states that it has seen. A node is "left behind" if its
-  // term is older than open_term(), the lowest term in which steps are still explored. The search explores
-  // only those steps of such a node that raise its term, so the key needs only the part of the node's state
-  // that a new term does not reset (NodeKey::lasting). The exception is a node with a TimeoutNow in its
-  // inbox: it accepts that message only from its current leader, so its full state matters.
+  // term is older than open_term(), the lowest term in which steps are still explored. The search explores a
+  // step of such a node only if the step raises the node's term. The key therefore includes only
+  // NodeKey::lasting, the part of the node's state that a new term does not reset. A node with a TimeoutNow
+  // in its inbox does not count as left behind. The node accepts a TimeoutNow only from its current leader,
+  // so its full state matters.
   const std::uint8_t term = open_term(state);
   PerNode<bool> is_left_behind{};
   for (NodeIndex node = 0; node < kNodeCount; ++node) {

@@ -93,8 +93,8 @@ class ClusterModel {
 
   void list_inputs(const ClusterState& state, NodeIndex actor, std::vector<Input>& inputs) const;
   // Returns the lowest term that a node may be in after taking a step. Steps that would leave their node in a
-  // lower term are not explored. The result is the highest term of any node with Reductions::term_order, and
-  // 0 without it.
+  // lower term are not explored. If Reductions::term_order is on, the result is the highest term of any node.
+  // Otherwise the result is 0.
   [[nodiscard]] std::uint8_t open_term(const ClusterState& state) const;
   void verify_term_order(NodeStateId before, const Step& step, const Transition& transition);
   [[nodiscard]] std::expected<ClusterState, Problem> take(const ClusterState& before, const Step& step,

@@ -11,10 +11,12 @@ bool has_body(const raft::Message& message) {
   return (std::holds_alternative<Bodies>(message.body) || ...);
 }
 
-// Returns true if `message` is a response that can no longer affect the receiver. The caller must ensure that
-// `message` has the receiver's current term, and that no crash can return the receiver to an earlier term.
-// The receiver then cannot start another election for its current term. After the receiver has stopped being
-// a candidate or the leader in this term, it therefore never needs the responses for that role again.
+// Returns true if `message` is a response that can no longer affect the receiver. A node campaigns at most
+// once in a term. Once the receiver has stopped being a candidate or the leader, it therefore cannot regain
+// that role in the same term, and no longer needs the responses for that role.
+//
+// The caller must ensure that `message` has the receiver's current term, and that no crash can return the
+// receiver to an earlier term.
 bool is_useless_response(const raft::Message& message, const NodeFacts& receiver, const Bounds& bounds) {
   if (has_body<raft::VoteResponse>(message)) return receiver.role != raft::Role::candidate;
   if (const auto* response = std::get_if<raft::HeartbeatResponse>(&message.body)) {

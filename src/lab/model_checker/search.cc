@@ -15,9 +15,9 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// The limit `max_states` bounds the search's memory. One node state counts as this many cluster states
-// towards that limit, because a node state holds a whole raft::Core, whereas a cluster state holds little
-// more than ids.
+// The limit `max_states` bounds the search's memory. Each stored state of a single node counts as this many
+// states of the cluster towards that limit. A node's state holds a whole raft::Core, whereas a ClusterState
+// holds little more than the ids of its nodes' states and inboxes.
 constexpr std::uint64_t kStatesPerNodeState = 60;
 
 class BreadthFirstSearch {

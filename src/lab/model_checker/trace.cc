@@ -11,10 +11,10 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// To save states, the search omits the delivery of messages that leave the receiver unchanged and only
-// produce a response. PathCompleter adds those deliveries back, so that a path can be shown as a complete
-// trace. It performs all of them before each step of the path, and then keeps only those on which the path
-// depends.
+// To explore fewer states, the search omits the delivery of messages that leave the receiver unchanged and
+// only produce a response. PathCompleter adds those deliveries back, so that a path can be shown as a
+// complete trace. It performs all such deliveries before each step of the path, and then keeps only those on
+// which the path depends.
 class PathCompleter {
  public:
   explicit PathCompleter(ClusterModel& model) : model_(&model), states_(model.nodes().initial_states()) {}

@@ -1,10 +1,10 @@
 // VisitedStates is the set of states that a breadth-first search has found, with the step that led to each.
 // It compares whole states and not just their hashes, so a collision cannot hide a state. Not thread-safe.
 //
-// A state subsumes another if both have the same node states and History, the first has all the messages of
-// the second, and the first has at least as much left of each count in its Budget (the commands, crashes and
-// other steps that the bounds still allow). Every path from the second state is then also a path from the
-// first.
+// The search may skip a state B if a known state A *subsumes* it, because every path from B is then also a
+// path from A. A subsumes B if both have the same node states and History (see safety.h), A has all the
+// messages of B, and A has at least as much left of each count in its Budget (the commands, crashes and other
+// steps that the bounds still allow).
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>

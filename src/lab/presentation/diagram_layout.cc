@@ -331,7 +331,8 @@ class LayoutBuilder {
   std::vector<std::size_t> summarized_;
   std::multimap<Duration, ArrowInFlight> in_flight_;  // By the time of arrival.
   // The event of the network message that was drawn last, so that the next arrow of the same broadcast can
-  // share its starting point. Null once a label, a burst or a step's caption has been drawn below that point.
+  // share its starting point. Null once a label, a Burst of summarized messages or a step's caption has been
+  // drawn below that point.
   const Event* previous_send_ = nullptr;
   // The time of the latest event that was drawn in this step.
   std::optional<Duration> previous_time_;

@@ -19,10 +19,10 @@ namespace parley::lab {
 
 enum class Visibility : std::uint8_t {
   drawn,
-  // The diagram only counts the event, as one of its step's "repeated messages". This applies to all but the
-  // first and last of a group of similar delivered messages, and to all but the first of a group of similar
-  // lost messages. If many of a step's repeated messages were delivered, the diagram also draws a sample of
-  // them.
+  // The diagram draws no arrow for the event, and counts it among its step's "repeated messages". In a group
+  // of similar delivered messages, only the first and the last get an arrow. In a group of similar lost
+  // messages, only the first gets one. If many of a step's repeated messages were delivered, the diagram also
+  // shows a sample of them as a bundle of lines.
   summarized,
   // The diagram leaves the event out. This applies to:
   // - periodic messages, such as heartbeats;

@@ -115,8 +115,9 @@ struct ReplicaContext {
   Environment& environment;
   SQLite::Database& database;  // Empty at the first start. The replica keeps the chat in it with a ChatStore.
   // The address at which other servers reach this one, such as "10.0.0.4:7004". It is empty in the simulator.
-  // A write-to-all server joins at run time by starting with a new id and at least one running server in
-  // `servers`. The protocol then passes the address to Environment::learn_address() on the other servers.
+  // The write-to-all protocol needs it to add a server at run time. The new server starts with a new id and
+  // at least one running server in `servers`. The other servers receive its address, and pass it to
+  // Environment::learn_address().
   std::string address = {};
 };
 

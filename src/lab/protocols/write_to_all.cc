@@ -201,9 +201,10 @@ class WriteToAllReplica final : public Replica {
     for (const auto& [call, respond] : std::exchange(waiting_forwards_, {})) serve(call, respond);
   }
 
-  // Returns true if the snapshot contained the forwarded message. The snapshot's sender may have given the
-  // message a higher id, but never a lower one. Each stored message matches at most one Forward, because a
-  // user may send the same text twice, and the second message must not be dropped.
+  // Returns true if the snapshot contained the forwarded message. The stored message's id may be higher than
+  // `message_id`, but never lower, because a server renumbers a message whose id is already taken. Each
+  // stored message matches at most one Forward, because a user may send the same text twice, and the second
+  // message must not be dropped.
   bool match_with_snapshot(const SendMessage& send, std::int64_t message_id) {
     const auto match = std::ranges::find_if(unmatched_messages_, [&](const StoredMessage& stored) {
       return stored.order >= message_id && stored.message.sender == send.account.user &&

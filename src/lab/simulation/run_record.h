@@ -77,9 +77,11 @@ enum class Promise : std::uint8_t { nothing_lost, nothing_twice, one_order, no_s
 struct Violation {
   Promise promise = Promise::nothing_lost;
   std::string explanation;  // One or two sentences that name the messages and the nodes.
-  // The index of the event at which the promise was broken. For nothing_lost, that is the event that removed
-  // the message's last copy. If there is no such event, it is the end of the first final read that misses the
-  // message, or of the last request if no final read succeeded.
+  // The index of the event at which the promise was broken. For nothing_lost, it is the first of these that
+  // exists:
+  // - the event that removed the message's last copy;
+  // - the end of the first final read that misses the message;
+  // - the end of the last request.
   std::size_t event = 0;
 };
 

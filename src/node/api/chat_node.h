@@ -160,10 +160,10 @@ struct NodeStatus {
   std::uint64_t log_entries = 0;
   std::vector<MemberStatus> nodes;
   bool writable = false;
-  // Kinds of chat commands are numbered in the order in which they were introduced. This is the highest
-  // number that every member has reported to support. A newer command in the log would stop the members that
-  // do not support it. The value is 0 while this node is not in its own configuration, or another member has
-  // sent no Hello since this node started.
+  // The highest command number that every member has reported to support. Kinds of chat commands are numbered
+  // in the order in which they were introduced. A newer command in the log would stop the members that do not
+  // support it. The value is 0 while the configuration in this node's log does not list this node. It is also
+  // 0 while any other member has sent no Hello since this node started.
   std::uint32_t newest_common_command = 0;
   // Like `newest_common_command`, the highest command number that all members support, but ignores members
   // that have sent no Hello since this node started.

@@ -36,9 +36,9 @@
 namespace parley::node {
 
 struct ApplyLimits {
-  // The longest time that an SQLite transaction stays open if no read needs it. Long transactions are
-  // cheaper, because a transaction writes each changed page only once. With short transactions, page writes
-  // take half of the time of a send.
+  // The longest time that an SQLite transaction stays open. A read can force an earlier commit. Long
+  // transactions are cheaper, because a transaction writes each changed page only once. With short
+  // transactions, page writes are half of the cost of sending a message.
   std::chrono::milliseconds max_transaction_age{1000};
   std::uint64_t max_transaction_entries = 16'384;      // The most entries in one transaction.
   std::chrono::milliseconds first_reopen_delay{1000};  // The first delay before reopening a failed state.
@@ -68,8 +68,9 @@ struct ApplyProgress {
   std::atomic<std::uint64_t> reusable_bytes{0};
 };
 
-// Replaces this node's state with a received snapshot. The snapshot is in `file`, and has applied at least
-// `position`. `position` is none if the log keeps its entries (see SnapshotInstaller).
+// Replaces this node's state with the received snapshot in `file`. If the log restarts after `position`, the
+// snapshot includes at least the entries up to there. `position` is none if the log keeps its entries instead
+// (see SnapshotInstaller).
 struct StateSwitch {
   std::string file;
   base::Position position;
@@ -140,9 +141,9 @@ class Applier {
           Freshness& freshness, SteadyTime now);
 
   void apply(std::vector<ApplyItem> items, SteadyTime now);
-  // Switches to a received snapshot. If `change.position` is set, the log must already have stored the
-  // switch, and the next entry passed to apply() follows that position. Otherwise the entries continue where
-  // they left off.
+  // Switches to a received snapshot. If `change.position` is set, the log restarts after that position. The
+  // new compaction point must then already be on disk, and the next entry passed to apply() must follow that
+  // position. Otherwise the entries continue where they left off.
   void switch_state(const StateSwitch& change, SteadyTime now);
   // Starts copying the state to a new file. The copy is made in small steps between SQLite commits, while
   // applying continues. ApplierPorts::on_state_copied() reports the result under `id`. Only one copy runs at

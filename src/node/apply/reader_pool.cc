@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kReadsPerSnapshot = 32;
 // Several reads share one read snapshot, but no further read starts once the read snapshot is this old. A
-// single query is short, so no read snapshot stays open for more than 1 s.
+// single query is short, so a read snapshot normally stays open for less than 1 s.
 constexpr std::chrono::milliseconds kMaxReadSnapshotAge{200};
 
 }  // namespace
@@ -77,9 +77,10 @@ bool ReaderPool::is_foreign(const chat::Reader& reader) const {
 std::size_t ReaderPool::serve_batch(chat::Reader& reader, std::vector<PendingRead>& reads,
                                     std::size_t first) {
   const auto asked_at = freshness_.current_as_of();
-  // `asked_at` is the last time at which the state was known to be current, and the responses report the age
-  // of their data from that time. The read snapshot must therefore be at least as new as the state was then.
-  // To ensure this, `min_position` is loaded after `asked_at`, and an older read snapshot is rejected below.
+  // `asked_at` is the last time at which the state was known to be current. Responses report the time since
+  // then as the age of their data, so the read snapshot must be at least as new as the state was at
+  // `asked_at`. To ensure this, the state's position (`min_position`) is loaded after `asked_at`, and a read
+  // snapshot that is behind that position is rejected below.
   const base::Position min_position(progress_.committed.load(std::memory_order_acquire));
   if (auto begun = reader.begin(); !begun) {
     fail(reads[first], base::NodeProblem::state_unreadable,

@@ -1,9 +1,9 @@
 // StateComparison checks that all nodes have the same state (docs/protocol.md, rule 13).
 //
-// The leader proposes a CompareStates entry once a day, whenever an operator asks for verification, and five
-// minutes after a comparison has found a difference, provided that all members support that command. Each
-// node hashes its rows as of that entry and sends the hash to the other members. Each node then decides for
-// itself whether its own state has diverged.
+// The leader proposes a CompareStates entry once a day, and whenever an operator asks for verification. If a
+// comparison finds a difference, the leader proposes another one five minutes later. It proposes none unless
+// all members support that command. Each node hashes its rows as of the entry and sends the hash to the other
+// members. Each node then decides for itself whether its own state has diverged.
 //
 // Passive. Used only on the core thread.
 #pragma once

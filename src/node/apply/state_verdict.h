@@ -18,8 +18,8 @@ namespace parley::node {
 using ReportedHashes = std::map<raft::Member, chat::RecomputedHash>;
 
 struct StateVerdict {
-  // The correct hash, if one is known. A majority of the voters reported it as their incremental hash, and at
-  // least half of the voters recomputed it from their rows.
+  // The correct hash, if one is known. It equals the incremental hash of a majority of the voters, and the
+  // recomputed hash of at least half of the voters. The top of this file explains the two hashes.
   std::optional<chat::StateHash> correct_hash;
   // True if the hashes differ and none of them qualifies as correct.
   bool is_disputed = false;

@@ -15,10 +15,11 @@ namespace parley::node {
 class LeaderHistory {
  public:
   void on_status(const LogStatus& status, std::int64_t wall_unix_ms, SteadyTime now);
-  // Records the time of the latest contact with the leader. At the next change of leader, the period without
-  // a leader is measured from this time. Call this when a message arrives from the leader of `term`. On the
-  // leader itself, call this while a quorum keeps responding. Contact with a new leader that on_status() has
-  // not recorded yet is ignored, so that it does not overwrite the last contact with the previous leader.
+  // Records `now` as the last contact with the leader of `term`. At the next change of leader, the period
+  // without a leader is measured from the last contact. A follower calls this method when a message arrives
+  // from the leader, and the leader calls it while a quorum keeps responding. The call is ignored until
+  // on_status() has recorded the leader of `term`, because on_status() still needs the last contact with the
+  // previous leader.
   void on_leader_contact(raft::Term term, SteadyTime now);
   // Returns the last 20 changes, oldest first.
   [[nodiscard]] const std::vector<LeaderChange>& changes() const { return changes_; }

@@ -29,9 +29,9 @@ class PeerDirectory {
   // Records that a message from `peer` has arrived.
   void on_contact(base::NodeId peer, SteadyTime now) { last_contact_[peer] = now; }
   void on_admitted_hello(const Hello& hello, SteadyTime now);
-  // Returns true if the Hello comes from a node that has no data and is meant to join this cluster, because
-  // the node:
-  // - was started with `--join`, or with a `--cluster` list that names this node or equals its list,
+  // Returns true if the Hello's sender has no data and is meant to join this cluster, because the sender:
+  // - was started with `--join`,
+  // - has a `--cluster` list that names this node, or that equals this node's own list,
   // - is being added by an operator, or
   // - is a member that lost its log.
   // A node that is bootstrapping a different cluster and has dialled a wrong address does not qualify.

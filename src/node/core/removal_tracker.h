@@ -1,7 +1,7 @@
 // RemovalTracker handles the two ways in which this node's membership can end. Either the node is removed
 // from the cluster, or its log was rolled back and it must wipe its data and rejoin (docs/protocol.md, rule
-// 14). In both cases this class has a marker file written for the next start, and sets a flag. The flag
-// appears in the node's status, and the process then exits.
+// 14). In both cases this class asks CorePorts to write a marker file for the next start, and sets a flag.
+// The flag appears in the node's status, and the process then exits.
 //
 // Passive. Used only on the core thread.
 #pragma once

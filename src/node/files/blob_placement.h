@@ -30,8 +30,9 @@ class BlobPlacement {
   explicit BlobPlacement(std::function<void(std::move_only_function<void()>)> post)
       : post_(std::move(post)) {}
 
-  // Takes a list of chunks that the scrubber requested from the state, edits it as described above, and
-  // passes it to the scrubber. If the file store must be checked first, that happens in a later task.
+  // Takes a list of chunks that the scrubber requested from the state, and edits it as the top of this file
+  // describes. The scrubber receives the edited list at once, or in a later task if the file store must be
+  // checked first.
   void on_range(base::Result<ChunkRange> range, blobs::BlobService& service);
   // Makes surplus_blobs() return nullopt until the next count. Call it before storing an uploaded blob.
   void forget_count();

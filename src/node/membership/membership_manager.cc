@@ -101,8 +101,9 @@ bool MembershipManager::is_former_member(const raft::Member& member) const {
 // Returns true if the Hello is from a former member and must be ignored, because peers can still forward the
 // Hello of an incarnation that no longer runs.
 //
-// Such a stale Hello can also make the leader replace the incarnation that is really running. So that this
-// incarnation can return, a former member may rejoin if all of these hold:
+// A stale Hello of an incarnation that never was a member passes this check. The leader may then replace the
+// running incarnation with the stale one, which makes the running one a former member. A former member may
+// therefore rejoin if all of these hold:
 // - It sends the Hello itself, which proves that it is running.
 // - Its id is still in the configuration.
 // - Its log is empty, so it has no data that could be wrong.
@@ -171,10 +172,10 @@ bool MembershipManager::is_membership_certain() const {
          !status.change_under_way;
 }
 
-// Returns true if a member with this id has recently responded to this leader. As long as that is so, the
-// leader does not query a non-member that has the same id but another incarnation. Once the member is
-// unreachable, the query is worthwhile: the member's disk may be gone for good, and the non-member may be its
-// replacement, whose configuration entry was lost in a change of leader.
+// Returns true if a member with this id has recently responded to this leader. If so, query_non_members()
+// does not query a node that has the same id but another incarnation. Otherwise the member's disk may be gone
+// for good, and that node may be its replacement. The entry that added the replacement may have been lost in
+// a change of leader. Querying the node lets the leader discover the loss, and add the node again.
 bool MembershipManager::has_live_member(base::NodeId id) const {
   const raft::Status status = log_.core().status();
   return std::ranges::any_of(status.peers, [id](const raft::PeerStatus& peer) {
@@ -331,11 +332,12 @@ void MembershipManager::log_configuration_change() {
 void MembershipManager::process_join_requests(SteadyTime now) {
   std::erase_if(joiners_, [&](const auto& item) {
     const TrackedNode& joiner = item.second;
-    // Drop the join requests of barred nodes (see is_barred()), and of non-members in two cases:
-    // - The request has expired.
-    // - The node has data, which means that it was removed and is not asking to join.
-    // A node that has become a member is kept, because it does not repeat its Hello and the next leader will
-    // need its address.
+    // Drop a node's join request if any of these holds:
+    // - The node is barred (see is_barred()).
+    // - The node is not a member, and its request has expired.
+    // - The node is not a member but has data, which means that it was removed and is not asking to join.
+    // The request of a node that has become a member is kept, because that node does not repeat its Hello and
+    // the next leader will need its address.
     return is_barred(joiner.hello, joiner.source) ||
            ((joiner.hello.has_cluster_id() || now - joiner.last_hello_at >= kJoinRequestExpiry) &&
             !raft::is_member(log_.core().configuration(), joiner.hello.self));
@@ -383,9 +385,9 @@ void MembershipManager::check_own_eligibility() {
 }
 
 // Returns true if every member's release can read the list of removed members in a configuration. Only
-// release 0.1.1 cannot. A log that is compacted beyond entry 1, or a state format after the first, rules out
-// that release, which supports neither. Otherwise every member must have sent a Hello with the current
-// protocol.
+// release 0.1.1 cannot. That release supports neither a log that is compacted beyond entry 1 nor a state
+// format after the first, so either of these proves that no member runs it. Without such proof, every other
+// member must have sent a Hello with the current protocol.
 bool MembershipManager::all_support_removed_list(const raft::Configuration& members) const {
   return log_.core().compaction().index > raft::Index(1) || state_format_ > chat::StateFormat::first ||
          std::ranges::all_of(raft::all_members(members), [this](const raft::Member& member) {
@@ -503,8 +505,9 @@ raft::PolicyResult MembershipManager::consult_policy(const AdminOperation& opera
   if (const auto* transfer = std::get_if<TransferLeadership>(&operation)) {
     return policy_.transfer(core, candidacies_, transfer->to);
   }
-  // If the node to be added has joined through its own request, but a membership change is still uncommitted,
-  // return `change_under_way`, which counts as a transient error and so keeps the operation waiting.
+  // The node may already have joined through its own request. try_start() gets here in that case only while a
+  // membership change is still under way. Return the transient error `change_under_way`, so that the
+  // operation waits for that change.
   const raft::Member& added = joiners_.at(std::get<AddNode>(operation).id).hello.self;
   if (raft::is_member(core.configuration(), added)) {
     return std::unexpected(raft::PolicyRefusal{raft::PolicyError::change_under_way});

@@ -53,8 +53,9 @@ class MembershipManager {
   // offline, or that it may wipe its rolled-back log and rejoin.
   [[nodiscard]] MembershipNews on_removal_message(const raft::Member& from, const RemovalMessage& message,
                                                   SteadyTime now);
-  // Records whether a node, which may be this one, has enough free space and an intact state. A peer reports
-  // an unusable state only as being ineligible to lead, so pass false for every ineligible peer.
+  // Records whether a node, which may be this one, has enough free space and an intact state. Peers do not
+  // report whether their state is intact, but a peer with an unusable state reports that it is ineligible to
+  // lead. So pass false for every ineligible peer.
   void set_has_space_and_intact_state(base::NodeId id, bool value) { candidacies_[id].is_sound = value; }
   // Records the format of this node's state. Any format after the first proves that every member's release
   // can read the list of removed members in a configuration.

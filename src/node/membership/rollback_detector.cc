@@ -29,8 +29,9 @@ std::optional<VoteClaim> vote_claim_of(const raft::MessageBody& body) {
   return std::nullopt;
 }
 
-// Vote responses carry the positions too. A candidate thus collects them, and passes them on in its
-// later vote requests, from which another node may detect that its own log was rolled back.
+// Like vote requests, vote responses carry the members' durable positions. A candidate collects these
+// positions and sends them in its later vote requests. A node that receives such a request may then detect
+// that its own log was rolled back.
 bool is_vote_response(const raft::MessageBody& body) {
   return std::holds_alternative<raft::PreVoteResponse>(body) ||
          std::holds_alternative<raft::VoteResponse>(body);
@@ -110,13 +111,15 @@ bool RollbackDetector::prepare_outgoing(RaftMessage& message) {
 // Returns true if this node's durable position in `known` shows that the log already lacked entries when the
 // process started.
 //
-// DurablePositions::has_lost() misses a rollback once this node's term has risen. Committed positions do not
-// always make up for that, because they lag behind, and older releases do not send them.
+// The other two checks can miss such a rollback. DurablePositions::has_lost() compares terms first, so it
+// finds nothing once this node's term is higher than the recorded term. CommittedPositions::has_lost() needs
+// committed positions, which lag behind, and which older releases do not send.
 //
 // The result is true even if the log has caught up meanwhile, because the node may also have forgotten votes.
 bool RollbackDetector::was_lost_before_start(const std::vector<raft::DurablePosition>& known) const {
-  // The first element for this node is its durable position. The committed position must not be used here,
-  // because it may name an old entry that this process has stored just now, while catching up.
+  // `known` can list a member twice: first with its durable position, and then with its committed position.
+  // Use the durable position, because the committed one may name an old entry that this process has only just
+  // stored while catching up.
   const auto own = std::ranges::find(known, log_.core().config().self, &raft::DurablePosition::member);
   if (own == known.end()) {
     return false;

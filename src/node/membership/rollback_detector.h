@@ -4,13 +4,13 @@
 //
 // Nodes exchange the position up to which each member's log was durable, and record these positions in their
 // own logs so that they survive a restart. A node whose log ends before its recorded position stops sending
-// and receiving Raft messages. Once the leader no longer depends on it, it wipes its data and rejoins as a
-// new incarnation.
+// and receiving Raft messages. The node wipes its data and rejoins as a new incarnation once the leader no
+// longer depends on it.
 //
 // Each member has two positions: a durable position (raft::DurablePositions) and a committed position
 // (raft::CommittedPositions). Messages and the log carry both kinds in one list, in which a member's first
 // element is its durable position and its second element is its committed position. Releases without
-// committed positions keep only the later of the two, which is always the durable position.
+// committed positions keep only the higher of the two values, which is the durable position.
 //
 // Passive. Used only on the core thread.
 #pragma once

@@ -163,16 +163,16 @@ struct JoinRequest {
 //
 // 1. A node was removed while it was offline. The leader sends `commit_query`, and the node answers with its
 //    last committed entry in a `commit_report`. The leader replies `removed` only if its own log has that
-//    entry or is compacted beyond it, because a leader that was restored from an old copy may just not know
-//    the member.
+//    entry or is compacted beyond it. Otherwise the leader may have been restored from a copy that was made
+//    before the node joined, in which case the node was never removed.
 //
 // 2. A node was about to join when the leader failed, so no committed configuration includes it. The node
 //    answers the query with `never_a_member`, and the leader adds it again, unless the leader knows that the
 //    node was removed.
 //
 // 3. A member's log has lost entries that the member had acknowledged. The member sends `log_rolled_back`
-//    repeatedly. Once it is no longer a voter and a majority has all entries without it, the leader replies
-//    `wipe_and_rejoin` (rule 14).
+//    repeatedly. The leader demotes the member to a learner. Once that change is committed, a majority of the
+//    remaining voters has all earlier entries, and the leader replies `wipe_and_rejoin` (rule 14).
 struct RemovalMessage {
   enum class Kind : std::uint8_t {
     commit_query = 1,

@@ -51,8 +51,9 @@ enum class LinkLoss : std::uint8_t {
 class PeerHandler {
  public:
   virtual ~PeerHandler() = default;
-  // Called for every Hello, except that of a new node during a CA rotation. Returning an error rejects the
-  // peer: the transport sends the reason to the peer, closes the connection, and logs the reason once.
+  // Called for each Hello that passes the transport's own checks, such as the ban on new nodes during a CA
+  // rotation. Returning an error rejects the peer: the transport sends the reason if the peer dialled this
+  // node, closes the connection, and logs the reason once.
   [[nodiscard]] virtual std::expected<void, std::string> on_hello(const Hello& hello) = 0;
   // Called when `peer` rejects this node's Hello, possibly on every connection attempt. `peer` is none if the
   // node was dialled without an id.

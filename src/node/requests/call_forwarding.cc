@@ -60,10 +60,10 @@ bool CallForwarder::try_dispatch(PendingCallPtr& call, SteadyTime now) {
     return true;
   }
   if (is_leader_) {
-    // This node is the leader, so it cannot forward the call.
+    // The call was queued for forwarding, but this node is itself the leader.
     // - If `may_serve_` is true, no other leader is expected, so the call fails and the client should retry.
-    //   This happens if the node's state has just recovered, if the state can be written but not read, or if
-    //   an admin operation arrived before this node became the leader.
+    //   Such a call was queued because the state was unusable until just now, because the state can be
+    //   written but not read, or because it is an admin operation from before this node became the leader.
     // - Otherwise the node is giving up leadership, so the call waits for the next leader.
     if (may_serve_) {
       fail(*call, base::NodeProblem::state_failed,

@@ -10,15 +10,17 @@ constexpr std::size_t kMaxWaitingWrites = 1024;
 // With fewer concurrent writers than this, a batch does not wait for further writes.
 constexpr std::size_t kMinWritersToEstimate = 8;
 // No more than this many writers count towards a batch's target size, because larger batches would save
-// little more. This is also the target size of a batch that measures the number of writers.
+// little more. To estimate the number of writers, the leader occasionally lets a batch wait for this many
+// writes, and counts how many arrive.
 constexpr std::size_t kWriterEstimateCap = 128;
 constexpr std::chrono::milliseconds kEstimateLifetime{1000};
 // An estimate of the number of writers that is sharply lower than the previous one expires sooner, because it
 // may have been taken during a brief stall.
 constexpr std::chrono::milliseconds kLoweredEstimateLifetime{50};
 
-// Returns how many writes a batch should wait for, given the number of concurrent writers. The aim is two
-// alternating groups of writers. The target is a little less than half, because some writes are in transit.
+// Returns how many writes a batch should wait for, given the number of concurrent writers. The aim is that
+// half of the writers send writes while the other half's batch is being replicated. The target is a little
+// less than half, because some writes are in transit.
 std::size_t batch_size_for(std::size_t writers) {
   return writers < kMinWritersToEstimate ? 1 : std::min(writers, kWriterEstimateCap) * 2 / 5;
 }

@@ -125,10 +125,10 @@ class WriteForwarder {
   SteadyTime next_expiry_check_;
 };
 
-// Completes a write with the result of applying it. Some refusals do not rule out that an earlier attempt of
-// the same write takes effect: a request id that is forgotten or too far ahead, a rate limit, and the limit
-// on failed logins. After such a refusal, the write's outcome is unknown if any earlier attempt is still
-// unresolved, which means that it may have reached a leader's log and has no result.
+// Completes a write with the result of applying it. Some refusals apply only to the current attempt: a
+// request id that is forgotten or too far ahead, a rate limit, and the limit on failed logins. If an earlier
+// attempt may have reached a leader's log and has no result, that attempt may still take effect. Such a
+// refusal is then reported with an unknown outcome.
 void finish(PendingWrite& write, chat::CommandResult result);
 void finish(WriteResults& results);
 // Completes a write with an error. The outcome is unknown if any attempt may have reached a leader's log and

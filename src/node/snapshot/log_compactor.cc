@@ -51,9 +51,9 @@ std::optional<raft::Index> LogCompactor::choose_compaction_index(
   target = std::min(target, core.needed_after_snapshot().value_or(target));
   std::uint64_t max_bytes = retention_.max_bytes;
   if (snapshot) {
-    // Keep the entries after the outgoing snapshot, which its receiver needs next. For them, the log may
-    // exceed its limit by the snapshot's size. Beyond that, sending a new snapshot is cheaper than sending
-    // the entries.
+    // The receiver of the outgoing snapshot will need the entries after that snapshot, so keep them. To do
+    // so, the log may exceed its limit by the snapshot's size. If the log grows even larger, sending a new
+    // snapshot is cheaper than sending the entries.
     target = std::min(target, snapshot->after);
     max_bytes += snapshot->size_bytes;
   }

@@ -76,10 +76,10 @@ bool SnapshotInstaller::install_snapshot(const SnapshotFinalized& finalized) {
   raft::CompactionPoint point = finalized.job.point;
   last_received_index_ = point.index;
   point.state_file = finalized.job.file;
-  // Installing a snapshot compacts the log, which is not allowed while a member may still run a release
-  // without compaction. While that is so, a log that has never been compacted gets its missing entries by
-  // normal replication instead. The exception is a snapshot that the Raft core requested, because the leader
-  // no longer has those entries.
+  // Installing a snapshot compacts the log. While a member may still run a release without compaction, a log
+  // that has never been compacted must stay uncompacted, and gets its missing entries by normal replication.
+  // The exception is a snapshot that the Raft core requested, because the leader has already compacted the
+  // missing entries.
   const bool must_stay_uncompacted = !may_compact_ && !std::exchange(is_requested_by_raft_, false) &&
                                      log_.core().compaction().index.is_none();
   if (!pending_switch_ && !must_stay_uncompacted && log_.install_snapshot(point)) {

@@ -60,8 +60,8 @@ class SnapshotInstaller {
   // Returns the position of the last snapshot that this node received.
   [[nodiscard]] raft::Index last_received_index() const { return last_received_index_; }
   // Returns true while a snapshot that was installed through Raft is not yet durable in the log. No work may
-  // be passed to the apply thread during that time. A snapshot for which the log keeps its entries causes no
-  // such wait.
+  // be passed to the apply thread during that time. The other way to install a snapshot, which only replaces
+  // an unusable state (see the top of this file), causes no such wait.
   [[nodiscard]] bool is_switching() const { return pending_switch_ && !log_.is_install_stored(); }
   // Removes and returns the pending StateSwitch, or nullopt if there is none or is_switching() is true. The
   // caller must pass it to the apply thread before any log entry that follows the snapshot.

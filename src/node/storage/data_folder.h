@@ -55,8 +55,8 @@ enum class LostLog : std::uint8_t {
 
 struct OpenPolicy {
   PendingWipe pending_wipe = PendingWipe::perform;
-  // `refuse` prevents a node from starting a new cluster by accident. It is ignored if the node has wiped its
-  // folder because the folder turned out to be an old copy. Such a node can only rejoin its cluster.
+  // `refuse` keeps a node that has lost its log from starting a new cluster by accident. A node that has
+  // wiped its folder after a rollback of its log can only rejoin its cluster, so it ignores `refuse`.
   LostLog lost_log = LostLog::set_state_aside;
 };
 

@@ -27,9 +27,10 @@ class DiskQuota {
   void on_became_leader() { peer_levels_.clear(); }
 
   [[nodiscard]] SpaceLevel own_level() const { return own_.level; }
-  // Returns the level with the most free space that a majority of the voters reaches. A leader computes it,
-  // and a follower returns the value that it last received from a leader. While no disk is full, a leader
-  // skips the computation and returns `ample`, because callers need the level only if disks are full.
+  // Returns the best space level such that a majority of the voters is at that level or a better one. A
+  // leader computes it, and a follower returns the value that it last received from a leader. While no disk
+  // is full, a leader skips the computation and returns `ample`, because callers need the level only if disks
+  // are full.
   [[nodiscard]] SpaceLevel majority_level(const raft::Core& core) const;
   // On a leader that must reject clients' writes because disks are full, returns the message for them.
   // Otherwise returns an empty string.

@@ -263,9 +263,8 @@ void WatchHub::catch_up() {
         departures.copy_from(ring_.departures(), watch->start.account);
       }
     }
-    // The ring cannot return the events up to its floor position, because it has dropped them. If `first` is
-    // below the floor, then the loop above has sent every watch to replay from the state, so no events are
-    // needed.
+    // The ring has dropped the events up to its floor. `first` can be below the floor only if `delivered_`
+    // is. In that case the ring has only events after `delivered_`, which this function does not deliver.
     if (first >= ring_.floor()) {
       events = ring_.events_after(first);
     }

@@ -1,7 +1,8 @@
 // An offer gives a member the new CA, including its private key, before a CA rotation begins. The member
 // stores the offer, but trusts that CA only once the rotation record names it. An offer is a direct request,
-// so the key never enters the log. A direct request goes out on the connection that the sender has dialled to
-// the member's address, and never on a connection that another machine has opened.
+// so the key never enters the log. A direct request uses only the connection that the sender has dialled to
+// the member's address. That makes it hard for a machine with the old key to obtain the new key by
+// impersonating a member (see docs/security.md).
 #pragma once
 
 #include <cstdint>

@@ -1,13 +1,16 @@
 // CaRotation replaces the cluster's CA while the cluster keeps working (docs/operate/rotate-ca.md).
 //
-// start() creates the new CA and offers it to every member (see ca_offer.h). Only when all members have
-// stored the offer does it write the rotation record. The new key is never sent again, so a machine that
-// impersonates a member with the old key later cannot obtain it.
+// start() creates the new CA and offers it to every member (see ca_offer.h). It writes the rotation record
+// only when all members have stored the offer. The new key is never sent again, so a machine that later uses
+// the old key to impersonate a member cannot obtain the new key.
 //
-// From then on, each node's task performs the step of the recorded phase, and adds the node to the record.
-// The leader begins the next phase once the record lists all members. Any two members are therefore at most
-// one step apart, and always accept each other's certificates. If a member that has the new
-// key is removed meanwhile, the leader rotates once more before it records the rotation as finished.
+// The rotation then has three phases: the nodes trust the new CA, switch to it, and stop trusting the old CA.
+// Each node's task performs the phase that the record names, and adds the node to the record. The leader
+// begins the next phase once the record lists all members. Any two members are therefore at most one phase
+// apart, and always accept each other's certificates.
+//
+// A member that is removed during the rotation may still have the new key. In that case the leader starts
+// another rotation instead of recording this one as finished.
 //
 // run_once() runs on the task's thread. The other methods are thread-safe, and block.
 #pragma once

@@ -30,9 +30,9 @@ base::Result<void> ForkGuard::maintain(const ChunkStore& store, base::Position p
   if (!survey) {
     return std::unexpected(survey.error());
   }
-  // Even an idle cluster makes a new claim if a foreign claim has a higher number than its own. Otherwise the
-  // other history might not notice the fork: it may have all of this history's claims in its own record, or
-  // ignore them because their numbers are too low (see kRecordedClaims).
+  // Even an idle cluster makes a new claim if a foreign claim has a higher number than the cluster's newest
+  // claim. Otherwise the other history might not notice the fork. That history may have recorded all of this
+  // cluster's claims, or may ignore them because their numbers are too low (see kRecordedClaims).
   if ((is_claim_due && position > claimed_position_) || survey->highest_number > survey->own_number) {
     return make_claim(store, *survey);
   }

@@ -2,11 +2,11 @@
 // (docs/protocol.md, rule 24). A copy of a data folder, or a rollback of all nodes, forks the history. Both
 // histories have the same cluster id, and so use the same folder in the file store.
 //
-// While its log grows, a cluster regularly makes a new claim (see claim.h). A claim enters the cluster record
-// before the store. So a claim in the store that the record lacks is *foreign*, which means that another
-// history made it, unless it is old enough to have been dropped from the record (see kRecordedClaims). A
-// cluster never deletes a foreign claim, and deletes no chunks from the store until the operator has removed
-// that claim.
+// While its log grows, a cluster regularly makes a new claim (see claim.h). The leader adds each claim to the
+// cluster record before writing it to the store. So if the store has a claim that the record lacks, another
+// history made that claim, and it is called *foreign*. The exception is a claim that is old enough to have
+// been dropped from the record (see kRecordedClaims). A cluster never deletes a foreign claim, and deletes no
+// chunks from the store until the operator has removed that claim.
 //
 // Used on the thread of the FileMover. The methods block.
 #pragma once
@@ -30,8 +30,9 @@ class ForkGuard {
   // The time between a claim and the deletions that follow it. It lets an idle history notice the claim, and
   // respond with one of its own.
   static constexpr std::chrono::seconds kResponseTime{45};
-  // The number of claims that the record keeps. A delayed PUT request can bring back a claim that the record
-  // has dropped, so a claim whose number is this far below the cluster's newest is not foreign.
+  // The number of claims that the record keeps. A delayed PUT request can write a claim to the store after
+  // the record has dropped it. Claims are numbered, so a claim that is at least kRecordedClaims behind the
+  // newest recorded claim is not foreign.
   static constexpr std::size_t kRecordedClaims = 32;
 
   explicit ForkGuard(FileCluster& cluster) : cluster_(cluster) {}

@@ -11,8 +11,8 @@ namespace {
 bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& objects,
                const node::ChunkRange& range) {
   if (range.view.record.phase == node::FilePhase::emptying) {
-    // This cannot delete an object that a later move to the store relies on. That move first raises the
-    // deletion fence to at least this position, and nodes rely only on objects above the fence.
+    // A later move to the store cannot rely on an object that is deleted here. Such a move first raises the
+    // deletion fence to at least `range.view.position`, and nodes rely only on objects above the fence.
     return object.position <= range.view.position;
   }
   if (object.position > range.view.record.deletion_fence) {

@@ -22,9 +22,9 @@ class StoreConnection {
                   std::stop_token stop)
       : settings_(std::move(settings)), sender_(sender), stop_(std::move(stop)) {}
 
-  // Returns a function that opens the store, and that may block. All requests to the opened store end by
-  // `deadline`. The function fails if the last probe() did not find the marker object (see ChunkStore),
-  // except in the phase `on_nodes`, which needs no marker.
+  // Returns a function that opens the store. All requests to the opened store end by `deadline`. Opening may
+  // block. It fails if the last probe() did not find the marker object (see ChunkStore), except in the phase
+  // `on_nodes`, which needs no marker.
   [[nodiscard]] OpenStore opener(std::optional<node::Deadline> deadline = std::nullopt);
 
   // Rereads the credentials and reads the marker, to find out whether the store works. Blocks.

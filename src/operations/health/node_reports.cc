@@ -43,8 +43,8 @@ void add_status_to_report(const node::NodeStatus& status, HealthReport& report) 
 }
 
 // Parses a node's health report. `requested_s` is this machine's wall time from just before the report was
-// requested. The node read its own clock between that time and now, so its clock's error is taken to be the
-// distance of the reported time from that interval.
+// requested. The node read its own clock between `requested_s` and now. If the reported time is outside that
+// interval, the node's clock counts as wrong by the distance to the nearer end.
 std::optional<health::NodeReport> decode_report(const std::string& bytes, double requested_s) {
   HealthReport in;
   if (!in.ParseFromString(bytes)) {

@@ -192,8 +192,8 @@ base::Result<KeysPtr> KeyStore::create(base::Position version) {
     return std::unexpected(stored.error());
   }
   if (!stored->keys) {
-    // Report the outcome as refused, even if the outcome of the write is unknown. Creating the keys changes
-    // nothing that an API client could notice, so the client's call has certainly had no effect.
+    // The error goes to the API call that needed the keys. Creating the keys changes nothing that a client
+    // could notice, so report that call as refused, even if the keys' write has an unknown outcome.
     base::Error error = written ? keys_unreadable() : written.error();
     error.outcome = base::Outcome::refused;
     error.position = {};

@@ -1,11 +1,13 @@
 // KeyStore keeps the IntegrationKeys in a cluster record. It creates them when they are first needed, so a
 // cluster that uses no push, outgoing hooks, second factors or single sign-on has no such record.
 //
-// The record is sealed with the cluster key. A node without TLS has no cluster key, so such a node, or one
-// that accepts peers without TLS, stores the record unsealed. If the operator has set a backup key, a second
-// record holds the restore copy (restore_copy_of_keys.h). Replacing the keys ends all subscriptions,
-// invalidates all signing secrets, and loses the secrets that the login key has encrypted. So keys that
-// cannot be decrypted are kept until the operator confirms that they are lost.
+// The record is sealed with the cluster key. A node without TLS has no cluster key, so a node stores the
+// record unsealed if it runs without TLS or accepts peers that do. If the operator has set a backup key, a
+// second record holds the restore copy (restore_copy_of_keys.h).
+//
+// If the keys cannot be decrypted, KeyStore keeps them until the operator confirms that they are lost.
+// Replacing them would end all subscriptions, invalidate all signing secrets, and lose the secrets that the
+// login key has encrypted.
 //
 // As a task, KeyStore repairs these records in the background. run_once() runs on the task's thread. The
 // other methods are thread-safe, and block like those of ClusterAccess.

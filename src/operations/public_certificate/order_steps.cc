@@ -13,9 +13,11 @@
 namespace parley::operations::public_certificate {
 namespace {
 
-// How long an order that has not been finalized may make no progress before it is abandoned. It is also the
-// age after which a refusal ends an order that may have been finalized, and the longest wait between two
-// polls of an order's status. See poll_later(), download_certificate() and handle_unfetchable_order().
+// Serves as three limits:
+// - An order that has not been finalized is abandoned after this long without progress (poll_later()).
+// - An order that may have been finalized is dropped if it is older than this and the ACME server refuses to
+//   return the order or its certificate (handle_unfetchable_order(), download_certificate()).
+// - Polls of an order's status are at most this far apart.
 constexpr std::int64_t kOrderTimeout_s = 3'600;
 
 acme::Account account_of(const StepContext& context) {
@@ -45,10 +47,10 @@ void abandon_order(StepContext& context, const acme::Error& error) {
   back_off(context, "complete the order", error);
 }
 
-// Backs off after a failed request. If the ACME server does not know the account or has deactivated it, this
-// also forgets the account and its order, so that the next attempt registers a new account. Use it only for
-// requests that the account may always send while it is valid. Only then does "unauthorized" prove that the
-// account is invalid.
+// Backs off after a failed request. If the ACME server does not know the account or has deactivated it, also
+// forgets the account and its order, so that the next attempt registers a new account. This function takes
+// the error "unauthorized" as proof that the account is invalid. Therefore call it only for requests that a
+// valid account is always authorized to make.
 void back_off_or_forget_account(StepContext& context, std::string_view action, const acme::Error& error) {
   if (error.problem_type == "accountDoesNotExist" || error.problem_type == "unauthorized") {
     context.state.account = {};
@@ -236,10 +238,10 @@ void download_certificate(StepContext& context, const acme::Order& order) {
 
 // Handles a failure to fetch the order. Unless the server refused the request, the fetch is retried later.
 // After a refusal:
-// - An order that cannot have been finalized is dropped.
-// - An order that may have been finalized is retried until it is an hour old, because the refusal may be
-//   temporary. Only "accountDoesNotExist" drops it sooner. The dropped order counts towards the rate limit,
-//   because its certificate may have been issued.
+// - If the order has no certificate key yet, it was never finalized, and is dropped.
+// - Otherwise the order may have been finalized, and the refusal may be temporary. The fetch is retried until
+//   the order is an hour old or the error is "accountDoesNotExist". The order is then dropped, and counts
+//   towards the rate limit, because its certificate may have been issued.
 void handle_unfetchable_order(StepContext& context, const acme::Error& error) {
   const bool may_be_issued = !context.state.order.key_pem.empty();
   const bool is_refused = error.is_refusal() || error.http_status == 404;

@@ -203,10 +203,10 @@ std::string PublicCertificateTask::obstacle(const State& state) const {
     return save_error_;
   }
   constexpr std::int64_t kStalled_s = 120;
-  // Report a stall only after the stored retry time. Before that time, `stalled_s()` can grow on a node whose
-  // settings differ from the leader's, for example in the proxy: such a node ignores the backoff (see
-  // Backoff::settings_hash), and so considers the next step due. That node should report the error that
-  // caused the backoff, not a stall.
+  // Report a stall only after the stored retry time. A node ignores the backoff if its settings, such as the
+  // proxy, differ from those that the leader had at the failure (see Backoff::settings_hash). Such a node
+  // considers the next step due, so its `stalled_s()` grows while the leader is just waiting. That node
+  // should report the error that caused the backoff, not a stall.
   if (stalled_s() > kStalled_s && state.backoff.retry_unix_s <= cluster_.now_unix_s()) {
     return "The work on the certificate has made no progress for over two minutes. Check that a majority of "
            "the nodes is running and has free disk space, and that every node runs this release. If so, the "

@@ -32,9 +32,9 @@ struct PublicCertificateStatus {
   std::string domain;
   std::optional<std::int64_t> issued_unix_s;   // Unset while the cluster has no certificate.
   std::optional<std::int64_t> expires_unix_s;  // Unset while the cluster has no certificate.
-  // When the next order starts, or a failed step is retried. Unset if that time has come, as it has while an
-  // order is making progress. Also unset until the cluster has switched to the ACME server in this node's
-  // settings.
+  // When the next order starts, or a failed step is retried. Unset if the attempt is already due, for example
+  // while an order is making progress. Also unset while the cluster uses a different ACME server than the one
+  // in this node's settings.
   std::optional<std::int64_t> next_attempt_unix_s;
   // Says why the last try to obtain a certificate failed, or what prevents a try, and what the operator can
   // do about it. Empty if nothing is wrong.

@@ -20,8 +20,8 @@ class CertificateManager;
 
 namespace parley::operations {
 
-// The secret NAME is stored in the record "secret/NAME". No other record may have this prefix. (On a node
-// that may not seal secrets, KeyStore writes its own secret's record unsealed.)
+// The secret NAME is stored in the record "secret/NAME". No other record may have this prefix. (KeyStore
+// writes its secret there unsealed if the node has no TLS or also accepts peers without TLS.)
 inline constexpr std::string_view kSecretRecordPrefix = "secret/";
 inline constexpr std::size_t kMaxSecretBytes = 63UL * 1024;
 

@@ -85,9 +85,10 @@ void become_follower(CoreState& state, Term term, std::optional<Member> leader) 
   restart_election_timer(state);
 }
 
-// A voter may still campaign while the configuration that removes it is uncommitted (Raft thesis 4.2.2). It
-// may be the only node that can win: voters that lack that configuration may still need its vote, which it
-// refuses because their logs are shorter. In such an election, the removed voter does not count its own vote.
+// A voter may still campaign while the configuration that removes it is uncommitted (Raft thesis 4.2.2),
+// because it may be the only node that can win. Candidates that lack the new configuration may still need the
+// removed voter's vote. The removed voter refuses them, because their logs are shorter than its own. When the
+// removed voter campaigns, it does not count its own vote.
 bool may_lead(const CoreState& state) {
   return state.campaign_allowed && state.is_bootstrapped() &&
          state.membership.may_vote(state.self(), state.commit);

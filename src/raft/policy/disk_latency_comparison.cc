@@ -78,12 +78,12 @@ void DiskLatencyComparison::measure(FollowerDisk& disk, const PeerStatus& peer, 
   if (!disk.sample && peer.match < last) disk.sample = TimedEntry{last, now_ticks_};
 }
 
-// Returns true if the follower's disk counts as better than the leader's blocked disk. Both of these must
-// hold:
-//   - The follower has stored the probe, and the leader has since stayed blocked for as long as the follower
-//     took to store it, and for at least kMinLeadTicks.
-//   - The leader has been blocked for twice as long as the follower's slowest recent write. This keeps
-//     leadership from circling among disks that all stall now and then.
+// Returns true if the follower's disk counts as better than the leader's blocked disk. The follower must have
+// stored the probe (the empty entry that tick() appends), and two waits must have passed:
+// - Since the follower stored the probe, the leader has stayed blocked for as long as the follower took to
+//   store it. This wait is at least kMinLeadTicks.
+// - In total, the leader has been blocked for twice as long as the follower's slowest recent write. This
+//   keeps leadership from circling among disks that all stall now and then.
 // Neither wait exceeds kMaxDelayTimeouts election timeouts.
 bool DiskLatencyComparison::is_better(const FollowerDisk& disk, std::uint64_t blocked_ticks,
                                       std::uint64_t timeout_ticks) const {

@@ -193,9 +193,10 @@ void MembershipPolicy::observe_peers(const Status& status, const Candidacies& ca
   }
 }
 
-// The counts survive elections. Once so many voters have failed that the others are a bare majority, a short
-// pause of any remaining voter ends the leader's term. If each term began counting anew, such a cluster might
-// never demote the failed voters, although only that demotion lets it tolerate a pause again.
+// Counts the ticks for which each voter has been inactive. The counts survive elections, because terms can be
+// short: if the working voters are a bare majority, a brief pause of any of them ends the leader's term. If
+// each term began counting anew, the failed voters might never be demoted, and only their demotion lets the
+// cluster tolerate such a pause again.
 void MembershipPolicy::count_inactive_ticks(const Core& core, const Status& status) {
   // A follower cannot tell whether a peer has returned, so old counts are not trusted.
   if (now_ - std::exchange(last_led_tick_, now_) > kInactivityMemoryFactor * limits_.gone_ticks) {
@@ -227,7 +228,8 @@ void MembershipPolicy::track_failed_handover(const Status& status) {
 }
 
 // Returns true if this leader is in its first election timeout and the peer has not acknowledged an entry
-// yet. Such a peer is `recently_active` and not `is_caught_up`, whether it is healthy or down.
+// yet. A healthy peer and a failed peer then look alike: both are `recently_active`, and neither is
+// `is_caught_up`.
 bool MembershipPolicy::is_health_unknown(const Core& core, const PeerStatus& peer) const {
   const bool is_new_leader = !tenure_ || tenure_->term != core.term() ||
                              now_ - tenure_->since < core.config().timing.election_timeout_ticks;
@@ -259,9 +261,9 @@ MembershipPolicy::NodeHistory MembershipPolicy::history_of(NodeId id) const {
 
 // Returns true if the learner is ready to become a voter:
 //   - A new member must have been healthy and eligible to lead for `settled_ticks`.
-//   - A former voter need not wait, because the cluster tolerates fewer failures until it votes again. Even
-//     so, a node that keeps failing and returning causes at most one demotion and one promotion per
-//     `gone_ticks`.
+//   - A former voter need not wait, because the cluster tolerates fewer failures until it votes again. A node
+//     that keeps failing and returning still causes few membership changes, because each demotion requires
+//     `gone_ticks` of inactivity.
 bool MembershipPolicy::may_promote(const Status& status, const Member& learner) const {
   const auto health = peer_health_.find(learner);
   const PeerStatus* peer = find_peer(status, learner);

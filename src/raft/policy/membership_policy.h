@@ -43,9 +43,9 @@ struct MembershipPolicyLimits {
   // A member that this leader has added must keep up for this long without a break before it can become a
   // voter. Other learners, such as a demoted voter that returns, need only catch up.
   std::uint64_t settled_ticks = 100;
-  // A voter that has been inactive for this long may be demoted. A node adds up the inactivity that it sees
-  // in all its terms as the leader. It starts again from zero if it has not led for more than six times this
-  // long.
+  // A voter that has been inactive for this long may be demoted. A node counts a voter's inactive ticks while
+  // it leads, and keeps the count from one of its terms to the next. The node discards its counts after more
+  // than 6 * `gone_ticks` without leading.
   std::uint64_t gone_ticks = 500;
   // A voter with a higher priority than the leader takes over after being healthy for this long. The wait
   // doubles each time that this voter loses leadership or a handover to it fails, up to 64 times this value.
@@ -107,8 +107,9 @@ class MembershipPolicy {
 
   // Returns the decision that makes this ineligible leader hand over or step down, or nullopt while a
   // handover is pending. Call this method as soon as the node becomes ineligible, instead of waiting for
-  // tick() to make the same decision. The delay matters if the caller retries the writes that it has failed
-  // to apply: while this node still accepts proposals, those retries would be appended to its own log again.
+  // tick() to make the same decision. Until the decision is carried out, the node still accepts proposals. If
+  // the caller retries writes that this node failed to apply, those retries would be appended to this node's
+  // log again instead of going to a new leader.
   [[nodiscard]] std::optional<Decision> abdicate(const Core& core, const Candidacies& candidacies);
 
   // Admits `applicant`, a running node with an empty log, as a learner. If a member with the same id has been

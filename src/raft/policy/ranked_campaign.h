@@ -20,10 +20,10 @@ namespace parley::raft {
 
 class RankedCampaign {
  public:
-  // `election_timeout_us` is the core's minimum election timeout, and determines when the early attempts end.
-  // A follower that still has its connection to the leader ignores pre-vote requests until its lease expires,
-  // which takes that long. So the last early attempt comes shortly after this timeout. From then on, only the
-  // core's own election timer applies.
+  // `election_timeout_us` is the core's minimum election timeout. The last early campaign starts shortly
+  // after that much time has passed since begin(). The reason is that a follower that is still connected to
+  // the leader ignores pre-vote requests until its lease expires, and a lease lasts one election timeout.
+  // After the last early campaign, only the core's own election timer applies.
   RankedCampaign(std::uint64_t seed, std::int64_t election_timeout_us);
 
   // Schedules the first attempt. Call this after Core::forget_leader(), when the connection to the leader

@@ -45,7 +45,8 @@ struct PasswordWrite {
                               const std::optional<chat::Origin>&)>
       make_command;
   // Optional. Completes the command after the password check, for example by hashing a new password. It also
-  // runs after a wrong password, unless the state format is too old to count failed logins.
+  // runs after a wrong password, so that the response time reveals nothing, unless the state format is too
+  // old to count failed logins.
   std::move_only_function<void(chat::Command, std::move_only_function<void(chat::Command)>)> prepare;
   WriteCallback on_success;
 };

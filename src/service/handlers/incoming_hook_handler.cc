@@ -167,9 +167,9 @@ class HookPost : public std::enable_shared_from_this<HookPost> {
 
 }  // namespace
 
-// Converts the payload to Markdown on the calling thread, which can take long for a large payload. The
-// gateway calls this function on a worker thread if the request is large, so a long conversion delays neither
-// consensus nor the threads that read the state.
+// Handles PostToHook. The payload is converted to Markdown on the calling thread, and a large payload can
+// take long to convert. The gateway therefore calls this function on a worker thread for a large request, so
+// that the conversion delays neither consensus nor the threads that read the state.
 void post_to_hook(const PostToHookCall& call) {
   const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
   if (fail_if_error(*call, request_id)) {

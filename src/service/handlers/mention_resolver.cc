@@ -62,14 +62,13 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
       parse(permit);
       return;
     }
-    // Decide whether to resolve the mentions or to propose the commands with their mentions absent. A command
-    // may carry resolved mentions only if state format 5 is usable: either the state has reached that format,
-    // or all members report that they support it.
+    // A command may carry resolved mentions only if state format 5 is usable: either the state has reached
+    // that format, or all members report that they support it. Otherwise the field `mentions` stays absent.
     //
-    // Service::State::format may be out of date, because after a restart it is 1 until a read updates it.
-    // While it is below 2 (`teams`), require_format() updates it by reading the state. The call below
-    // requires only format 2, which room messages and edits need anyway. Requiring format 5 would reject
-    // valid calls in an older cluster.
+    // After a restart, Service::State::format is 1 until a read updates it. So call require_format() first,
+    // which reads the state if that value is below the required format. Require only format 2 (`teams`),
+    // which room messages and edits need anyway. Requiring format 5 would reject valid calls in an older
+    // cluster.
     require_format(call_, chat::StateFormat::teams, [self = shared_from_this(), permit] {
       is_format_usable(*self->call_, chat::StateFormat::fifth) ? self->parse_later(permit) : self->propose_();
     });

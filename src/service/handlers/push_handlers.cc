@@ -40,8 +40,8 @@ base::Error subscription_error(const web_push::SubscriptionError& problem) {
 
 // Returns whether pushes can link to `url`, the web app's address. The check encodes a trial push, so that no
 // subscription is stored whose pushes cannot be built. A real push appends a fragment to the URL, and the
-// JSON form of the whole link has a size limit. A double quote or a backslash takes two bytes in JSON and
-// could use up the space for the fragment, so the check refuses a URL that contains either character.
+// whole link must fit a size limit when it is encoded as JSON. Double quotes and backslashes are refused,
+// because each takes two bytes in JSON, which could leave no space for the fragment.
 bool is_app_url(const std::string& url) {
   return url.size() <= chat::kMaxAppUrlBytes && url.ends_with('/') &&
          url.find_first_of("?#\"\\") == std::string::npos &&

@@ -61,10 +61,10 @@ bool has_chunk_shape(const auto& request) {
          request.data().size() <= base::kChunkBytes;
 }
 
-// Waits until this node's status shows every membership change that comes before the call's completed writes
-// in the log, and then calls `then`. Fails the call if the wait fails. A leader need not wait, because its
-// log already has those changes. A follower can receive a write's result from the leader long before its own
-// log has the changes, so a follower waits for a read barrier.
+// Waits until this node's status shows all membership changes up to the log position of the call's last
+// completed write, and then calls `then`. Fails the call if the wait fails. A leader need not wait, because
+// its log already has those changes. A follower can receive a write's result from the leader long before its
+// own log has the changes, so a follower waits for a read barrier.
 void once_membership_is_current(const CallBasePtr& call, std::move_only_function<void()> then) {
   if (call->node().status().is_leader) {
     then();

@@ -101,13 +101,14 @@ class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
   // `shared_bytes` is the size of a further part of the response, which other streams share. That part is not
   // charged here, but counts towards what this stream holds.
   //
-  // The response fits if the stream would then hold no more than one of these amounts:
+  // The response fits if the stream's new total is within at least one of these limits:
   // - kGuaranteedStreamBytes.
   // - A sixteenth of the free budget. As the budget fills, the streams that hold the most are therefore cut
   //   off first, and memory remains for the others.
-  // - kStreamShareOfReserveBytes, while the reserve has space. The last quarter of the reserve is only for
-  //   streams with an empty queue. While that quarter is in use, a stream that already holds more than
-  //   kGuaranteedStreamBytes is cut off at its next response, which may be a heartbeat.
+  // - kStreamShareOfReserveBytes, while the reserve for streams (kStreamReserveBytes) has space. The last
+  //   quarter of the reserve is only for streams with an empty queue. While that quarter is in use, a stream
+  //   that already holds more than kGuaranteedStreamBytes is cut off at its next response, which may be a
+  //   heartbeat.
   [[nodiscard]] std::optional<ResponseCharge> try_charge_queued(std::size_t size_bytes,
                                                                 std::size_t held_bytes,
                                                                 std::size_t shared_bytes = 0) {

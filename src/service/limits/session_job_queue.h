@@ -62,7 +62,7 @@ class SessionJobQueue : public std::enable_shared_from_this<SessionJobQueue> {
   std::mutex mutex_;
   std::condition_variable wake_;
   // The waiting jobs of each session. A session has an entry while its next job waits for its turn in
-  // `ready_`, or while one of its jobs holds a permit.
+  // `ready_`, or while one of its jobs is in progress and so holds a Permit (see above).
   std::map<chat::SessionHash, std::list<Job>> jobs_;
   std::deque<chat::SessionHash> ready_;
   bool is_stopping_ = false;

@@ -125,8 +125,9 @@ void respond_with_added_factor(const AddFactorCall& call, const chat::CommandRes
   call->succeed();
 }
 
-// Fails the call with `refusal`, unless an earlier attempt added the factor in the last two minutes. The
-// user would otherwise have a second factor without ever having seen the recovery codes (rule 5).
+// Fails the call with `refusal`. However, if an earlier attempt added the factor in the last two minutes, the
+// call succeeds instead (rule 5). Refusing such a retry would leave the user with a second factor but without
+// its recovery codes.
 void refuse_unless_already_added(const AddFactorCall& call, const chat::AddSecondFactor& command,
                                  const base::Error& refusal) {
   read_unauthenticated(call, false, [call, command, refusal](chat::Reader& reader, const node::AsOf&) {

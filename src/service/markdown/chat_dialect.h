@@ -13,10 +13,10 @@ namespace parley::service {
 // line, the text before it is returned as a line of its own.
 [[nodiscard]] std::vector<std::string_view> lines_outside_code_blocks(std::string_view body);
 
-// Prepares `line` for a CommonMark parser, by replacing two kinds of marker: those of emphasis, and those of
-// inline markup that Parley lacks, such as images and HTML. In the result, the parser finds exactly Parley's
-// code spans and named links, such as [label](https://example.com). The result has the same length as `line`,
-// so offsets apply to both.
+// Prepares `line` for a CommonMark parser, so that the parser finds only Parley's code spans and named links,
+// such as [label](https://example.com). To that end, replaces the markers of all other inline markup with a
+// character that has no meaning in Markdown. This covers emphasis, and markup that Parley lacks, such as
+// images and HTML. The result has the same length as `line`, so offsets apply to both.
 [[nodiscard]] std::string mask_literal_markup(std::string_view line);
 
 // Returns the length of the URL at `line[at]`, or 0 if no URL starts there. A period or comma at the end of

@@ -66,9 +66,10 @@ class LogChecker {
   // Returns the configurations that may be in effect: the newest committed one, and all that any node has
   // queued for its disk at an index above committed().
   [[nodiscard]] std::vector<raft::Configuration> possible_configurations() const;
-  // Returns true if `voters` are the voters of the configuration that was in effect at the committed `index`,
-  // or of a configuration that any node has queued for its disk at a higher index, whether or not it was
-  // committed. For a joint configuration, only the incoming voters count.
+  // Returns true if `voters` are the voters of a configuration from `index` on. The entry at `index` must be
+  // committed. The configuration in effect at that entry counts. So does each later one that any node has
+  // queued for its disk, even if it was never committed. For a joint configuration, only the incoming voters
+  // count.
   [[nodiscard]] bool were_voters_at_or_after(raft::Index index, const Voters& voters) const;
   // Returns true if the member's disk was wiped or restored from an old copy, or if the member never started.
   [[nodiscard]] bool is_lost(const raft::Member& member) const;

@@ -19,9 +19,9 @@ class FileChecker {
  public:
   explicit FileChecker(SimulatedCluster& cluster) : cluster_(cluster) {}
 
-  // A client's upload of this chunk was acknowledged. `voters` are the voters that the node saw while it
-  // stored the chunk, and the log entry at `position` marks the chunk as stored. Checks that `voters` belong
-  // to a configuration that was current at that position or came later.
+  // Called when a node has acknowledged the upload of `chunk` to a client. `voters` are the voters in that
+  // node's configuration during the upload. The log entry at `position` marks the chunk as stored. Checks
+  // that `voters` belong to the configuration that was current at `position`, or to a later one.
   void on_acknowledged(const blobs::Blob& chunk, const Voters& voters, base::Position position);
   // A client is about to delete the only file with this chunk.
   void on_deleting(const blobs::Blob& chunk) { acknowledged_.erase(chunk.hash); }

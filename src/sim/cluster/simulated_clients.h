@@ -58,8 +58,9 @@ class SimulatedClients {
     bool is_extra_command = false;
     chat::FileId file;    // The client's current file, or none if it must create one.
     int chunk_notes = 0;  // How many NoteChunk commands this client has sent for `file`.
-    // The final verdict and position from an earlier attempt at the client's current extra command, if that
-    // command has a request id. A retry that gets a final verdict must return the same pair.
+    // The final verdict (see chat::is_final()) and the position from an earlier attempt at `command`. Set
+    // only for an extra command (see enable_extra_commands()) with a request id. A retry that gets a final
+    // verdict must return the same pair.
     std::optional<std::pair<chat::Verdict, base::Position>> previous_result;
   };
 

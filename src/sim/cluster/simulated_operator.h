@@ -25,8 +25,8 @@ class SimulatedOperator {
   bool transfer_leadership();
   // Asks the cluster to compare the states of all nodes, and reports a violation if they differ.
   void verify_states();
-  // Crashes the node and wipes its disk, or returns false if may_wipe() forbids that. It may later ask the
-  // leader to replace the member. The caller must restart the node.
+  // Crashes the node and wipes its disk, or returns false if may_wipe() forbids that. At random, also
+  // schedules a later request to the leader to replace the member. The caller must restart the node.
   bool replace_disk(SimulatedNode& node);
 
   // Returns true if the node's disk can be wiped safely: the other nodes form a majority that has all

@@ -136,8 +136,8 @@ class Nemesis {
   std::vector<Fault> enabled_faults_;
   Counts counts_;
   std::uint64_t fault_count_ = 0;
-  // The number of the newest network fault. When a network fault ends, it heals the network only if it still
-  // has this number, so that it does not cut a later fault short.
+  // The number of the newest network fault. A fault that ends heals the network only if no newer network
+  // fault has begun, because healing would cut the newer fault short.
   std::uint64_t network_fault_count_ = 0;
   bool has_stopped_ = false;
 };

@@ -124,8 +124,9 @@ class LineScanner {
     if (!is_one_of(rest.front(), kEmphasisMarkers) || !options_.has_formatting) {
       return 0;
     }
-    // A repeated marker, as in __init__, means nothing in mrkdwn. But **this** is accepted as bold, because
-    // Grafana and the senders for Mattermost write it. The exception is the start of a file pattern, "**/".
+    // A repeated marker, as in __init__, means nothing in mrkdwn. But Grafana and programs written for
+    // Mattermost send **this** for bold, so "**" is accepted as a marker. "**/" stays literal text, because
+    // it begins a file pattern.
     const std::size_t run = std::min(rest.find_first_not_of(rest.front()), rest.size());
     if (run == 1) {
       scan_marker(at, run, Syntax::emphasis_marker, openers_.at(kEmphasisMarkers.find(rest.front())));

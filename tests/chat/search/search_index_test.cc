@@ -395,9 +395,9 @@ TEST_F(SearchIndexTest, AgreesWithANaiveModelThroughRandomChangesPurgesAndRestar
   }
 }
 
-// Each shard has only a few of the words, so the term filters let most searches skip most shards. A filter is
-// built from two ranges of terms: those that sort before the pair terms (such as "_417"), and those that sort
-// after them. The vocabulary covers both ranges, for example with "0word" and "plan".
+// Each shard has only a few of the words, so the term filters let most searches skip most shards. A filter
+// leaves out the pair terms, which begin with '_', and is built from the two ranges of terms around them. The
+// vocabulary covers both ranges: "0word" sorts before the pair terms, and "plan" sorts after them.
 TEST_F(SearchIndexTest, SkippingShardsLosesNoHitThroughRandomChangesPurgesAndRestarts) {
   constexpr std::size_t kTinyShardBytes = 60;
   index_.emplace(file_, kTinyShardBytes);

@@ -106,8 +106,8 @@ class FileWorkload {
   SimulatedFiles cluster;
 };
 
-// Uploads and deletes files with few different contents, so that the same chunk often comes back. Two leaders
-// run at once, and crash at random. The operator keeps reversing the move.
+// Uploads and deletes files. There are only three different contents, so a deleted chunk is often uploaded
+// again. Two leaders run at once, and crash at random. The operator keeps reversing the move.
 void run_with_faults(FileWorkload& workload) {
   SimulatedFiles& cluster = workload.cluster;
   Interleaver& schedule = cluster.schedule;

@@ -1,7 +1,7 @@
-// SimulatedFiles is a model of a cluster and its file store, for the real algorithms to run in. The state and
-// the store are maps, and the nodes' disks are one set of blobs. Most calls pause before and after their
-// effect. While faults are on, such a call may fail before or after its effect, and a request to the store
-// that has failed may take effect much later.
+// SimulatedFiles is a model of a cluster and its file store, in which the real algorithms run. The state and
+// the store are maps, and the nodes' disks are one set of blobs. Most calls let the Interleaver run other
+// functions before and after the call takes effect. While faults are on, such a call may fail at either
+// point, and a failed request to the store may still take effect much later.
 #pragma once
 
 #include <gtest/gtest.h>

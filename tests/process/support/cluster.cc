@@ -172,8 +172,8 @@ bool blocks_sigterm(const std::filesystem::path& thread) {
 }
 
 // If `signal` is SIGTERM, waits until the node has set up its signal handling. Before that, SIGTERM would
-// kill the node instead of shutting it down cleanly. The set-up is done once any thread blocks SIGTERM: all
-// threads block it, except for the thread that is waiting for signals.
+// kill the node instead of shutting it down cleanly. After the set-up, all threads block SIGTERM, except for
+// the thread that is waiting for signals. So the set-up is done as soon as any thread blocks SIGTERM.
 void wait_until_handles_signals(const Process& process, int signal) {
   const auto handles_signals = [&process] {
     std::error_code error;

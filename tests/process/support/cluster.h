@@ -102,9 +102,9 @@ class Cluster {
   // "observer", which becomes the admin if the chat has no account yet. The wait functions below call
   // status(), so they register that account too.
   [[nodiscard]] std::optional<v1::GetStatusResponse> status(int node);
-  // Waits until all running nodes report the same leader and accept writes, and returns the leader's id. A
-  // frozen node counts as running, so use wait_for_leader_among() to leave it out. Aborts the test program if
-  // that takes more than two minutes.
+  // Waits until all running nodes report the same leader and accept writes, and returns the leader's id.
+  // Aborts the test program if the wait exceeds two minutes. A frozen node counts as running, so use
+  // wait_for_leader_among() to leave it out.
   int wait_for_leader();
   // Like wait_for_leader(), but considers only `nodes`. The other nodes may be partitioned away.
   int wait_for_leader_among(const std::vector<int>& nodes);

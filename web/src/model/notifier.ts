@@ -1,5 +1,5 @@
 // Notifies the user of new messages while no tab is in the foreground. Every tab receives each message. A tab
-// in the foreground reports that to the others, and the leader tab notifies if no such report arrives.
+// in the foreground then sends `in_front` to the other tabs. The leader tab notifies if no `in_front` arrives.
 import { computed, effect, type ReadonlySignal } from '@preact/signals';
 
 import { ActivityKind, type Message, type WatchResponse } from '../gen/parley/v1/api_pb';

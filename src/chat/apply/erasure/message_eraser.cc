@@ -62,8 +62,9 @@ bool MessageEraser::advance_in_lane(ErasureCursor& cursor) {
   return false;
 }
 
-// Erases the message's thread replies, oldest first, and then the message. On reaching a reply that the rule
-// does not select, it retracts the message instead, because clients need the message to open the thread.
+// Erases the message's thread replies, oldest first, and then the message. If `rule_` does not select a
+// reply, this function stops there and only retracts the message, because clients need the message to open
+// the thread.
 bool MessageEraser::erase_with_replies(MessageId id) {
   const auto message = store_.messages.find(id);
   if (!message) {

@@ -18,9 +18,10 @@ std::vector<AccountId> StoredMentions::accounts() const {
   return both;
 }
 
-// The encoding starts with the list of mentioned account ids, in which a none id stands for @all. State
-// format 5 added two trailing fields: `all_added_at` is written if either field is set, and `here` follows
-// if it is set. Commands of older formats set neither, so they store the same bytes as in older releases.
+// The encoding starts with the list of mentioned account ids, in which the id zero stands for @all. State
+// format 5 added two trailing fields, `all_added_at` and `here`. If `here` is set, both are written.
+// Otherwise `all_added_at` is written only if it is set. Commands of older formats set neither field, so they
+// store the same bytes as in older releases.
 std::string StoredMentions::encode() const {
   std::vector<AccountId> ids = named;
   if (all) {

@@ -1,6 +1,6 @@
 // ErasureTable records which accounts are erased and which rooms are deleted, and how far the erasure of
-// messages has come. It also holds SQL with which an erasure finds rows of other tables, and deletes those
-// rows that no table class caches.
+// messages has come. It also searches other tables for the rows to erase. It deletes such rows itself only if
+// the class for their table does not cache them.
 //
 // The tables exist from state format 9 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once

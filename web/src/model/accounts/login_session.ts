@@ -1,12 +1,13 @@
-// Logs in and out, and tracks the current session. All tabs of one browser share one session per web app
-// address. The session's token is valid at every node. It is stored in localStorage, and never appears in a
-// URL in readable form.
+// Logs in and out, and tracks the current session. All tabs of one browser share one session per web app address. The
+// session's token is valid at every node. It is stored in localStorage, and never appears in a URL in readable form.
 //
-// A write to localStorage reaches the other tabs after a delay. Suppose that tab B logs in again and ends the
-// old session. A node may reject the old token in tab A before A sees the new token, and A then overwrites the
-// new token. So A stores a `RejectedSession` that identifies the old token. When B sees that value, B stores
-// the new token again. A is then logged out only for a moment. To make that rare, switchSession() waits
-// before it ends the old session.
+// A write to localStorage reaches the other tabs after a delay, which allows this race:
+// 1. Tab B logs in again, stores the new token, and ends the old session.
+// 2. A node rejects the old token in tab A, before A sees the new token.
+// 3. A logs out, and overwrites the new token with a `RejectedSession` that identifies the old token.
+// 4. B sees that the rejected token is its previous one, and stores the new token again.
+// A is therefore logged out only for a moment. To make the race rare, switchSession() waits before it ends the old
+// session.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';

@@ -28,8 +28,8 @@ const kMayFollowAnyThread = [PersonalChangeKind.MARKED_UNREAD, PersonalChangeKin
 export const isLateActivity = ({ event }: WatchResponse): boolean =>
   event.case === 'personalChange' && event.value.kind === PersonalChangeKind.LATE_ACTIVITY;
 
-// Whether a message in a room quotes one of the account's messages. Every reply in a thread refers to the
-// thread's first message, which does not count as quoting it.
+// Whether a message in a room quotes one of the account's messages. A reply in a thread that quotes nothing has the
+// thread's first message in `replyTo`, so a quote of that message does not count.
 export function repliesTo(message: Message, account: bigint): boolean {
   const quote = message.details?.replyTo;
   return (

@@ -55,8 +55,8 @@ export class DirectReplies {
         const later = context.feed.since(position);
         this.#replies.value = later.reduce((replies, event) => this.#withEvent(replies, event), loaded);
         // A restored cluster's log positions can be lower than the previous cluster's. Until a response from the
-        // restored cluster is accepted, `apply` then mistakes its events for ones that are already loaded, and skips
-        // them. A skipped "Mark unread" must still cause a reload.
+        // restored cluster is accepted, `apply` therefore treats new events as already loaded, and skips them. Check
+        // the events again here, because a skipped "Mark unread" must still cause a reload.
         for (const event of later) this.#reloadIfMarkedUnread(event);
       },
     });

@@ -333,8 +333,8 @@ export class EventFeed implements WatchHandler {
       return;
     }
     if (isLeader) {
-      // The leader tab handles only another tab's report of a sent message. It ignores any events that a
-      // previous leader tab forwarded, because its own stream delivers the same events.
+      // Of the remaining messages, the leader tab handles only another tab's report of a sent message. It ignores any
+      // events that a previous leader tab forwarded, because its own stream delivers the same events.
       if (message.kind === 'outbox' && message.sent)
         this.#handler.onSent(fromBinary(MessageSchema, message.sent));
       return;

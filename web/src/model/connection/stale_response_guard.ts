@@ -1,11 +1,12 @@
 // Decides whether a response may replace a list that is loaded from any node and then updated by events.
 //
-// The guard always accepts the first response, and a response from a different cluster than the last one. It
-// accepts any other response only if that response, together with the buffered events after it, includes every
-// change that the list already shows.
+// The guard always accepts the first response, and a response from a different cluster than the last one. It accepts
+// any other response only if that response, together with the buffered events after it, includes every change that the
+// list already shows.
 //
-// A response is "complete" if the list can compute the effect of all later events on it. The guard accepts every
-// complete response from an up-to-date node, so a list that is reloaded after each rejection cannot stay outdated.
+// After a rejection, the caller loads the list again. The list cannot stay outdated, because the guard accepts every
+// "complete" response from an up-to-date node. A response is complete if all events after its position are still
+// buffered and can be applied to it.
 import type { WatchResponse } from '../../gen/parley/v1/api_pb';
 import type { LoadResult, ResponseSource } from '../common/cluster_reader';
 import type { EventHistory } from './event_feed';
@@ -41,8 +42,9 @@ export class StaleResponseGuard {
     if (!this.isSameCluster(clusterId)) return false;
     if (this.hasUndeliveredChangesAfter(position)) return true;
     if (isComplete) return false;
-    // An incomplete response from after `#currentTo` has changes that the list has missed. It is therefore
-    // accepted, unless it would undo a newer page, or an event that is no longer buffered.
+    // An incomplete response that is newer than `#currentTo` has changes that the list has missed. Accept it, unless
+    // the list has shown a page that is at least as new, or the feed has discarded a later event, which the list then
+    // cannot reapply.
     return (
       position <= this.#currentTo || position <= this.#highestPage || this.#feed.hasDiscardedSince(position)
     );

@@ -195,9 +195,9 @@ export interface Timeline {
   // `replyTarget` and `editing` are saved per conversation or thread, and survive reloads.
   readonly replyTarget: Signal<QuotedMessage | null>;
   readonly editing: Signal<EditInProgress | null>;
-  // Stores the scroll position, at which the conversation opens next time in this tab. Pass undefined while
-  // the list is at its end. No position is stored while reading is paused and messages are unread. This
-  // method is cheap, and may be called after `close`.
+  // Saves the position at which the conversation next opens in this tab. Pass undefined to clear it if the view
+  // is at the bottom. The position is also cleared while reading is paused and messages are unread, because reopening
+  // there would mark them as read. This is cheap, and may be called after `close`.
   saveScrollAnchor(anchor: ScrollAnchor | undefined): void;
   readonly typing: ReadonlySignal<readonly bigint[]>; // The ids of the other accounts that are typing here.
   reportTyping(): void; // Call it at every keystroke. The model throttles the reports.

@@ -116,8 +116,9 @@ export class DraftTray implements Tray {
     if (this.files.length === 0) this.keepsLocation.value = false;
   }
 
-  // Passes all files to `save` and removes them from the tray. If a file is rejected, returns false and
-  // passes none. The other files then stay in the tray, and `problems` holds the reason.
+  // Waits until all files have been checked, passes them to `save`, and removes them from the tray. If a file
+  // fails its check, returns false without calling `save`. The other files then stay in the tray, and
+  // `problems` holds the reason.
   async submit(save: (attachments: readonly Attachment[]) => Promise<void>): Promise<boolean> {
     const { files } = this;
     const keepsLocation = this.keepsLocation.peek();

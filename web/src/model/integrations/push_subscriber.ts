@@ -15,8 +15,8 @@ import { BrowserPushError, BrowserSubscription } from './browser_subscription';
 // A browser can replace its subscription without notice, and an installed app can stay open for weeks. So a tab
 // registers the subscription again when it reconnects after this time.
 const kRegistrationLifetime_ms = 3_600_000;
-// The timeout of the call that sends a test push. It exceeds the 10 seconds for which a node waits for the
-// push service, so that the call does not time out first, which would cause a retry and a second test push.
+// The timeout of the call that sends a test push. It exceeds the 10 seconds for which a node waits for the push
+// service. The default timeout of an attempt is much shorter, and could cause a retry and a second test push.
 const kTestTimeout_ms = 15_000;
 const kTurnedOff = 'An admin has turned off push notifications for this chat.';
 

@@ -6,8 +6,9 @@ import { kLogOutTimeout_ms, type SessionManager } from '../accounts/login_sessio
 import type { Platform } from '../browser/platform';
 import { toFailure } from '../common/outcomes';
 
-// How long the other tabs get to see a new token in localStorage, before the old session ends. Browsers do not
-// report when a write has reached them. accounts/login_session.ts describes what happens if it takes longer.
+// The delay between storing a new token in localStorage and ending the old session. Browsers do not report
+// when a write has reached the other tabs. accounts/login_session.ts describes what happens if a tab sees the
+// new token too late.
 const kStorageDelay_ms = 500;
 
 export interface LoginContext {

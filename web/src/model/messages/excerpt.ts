@@ -108,10 +108,10 @@ export class Excerpt {
     batch(() => {
       this.#window.value = window;
       if (isAtEnd || (window.all.at(-1)?.id ?? 0n) >= (end.peek().all[0]?.id ?? 0n)) {
-        // Keep the main window's messages where the two overlap, because the excerpt's latest page may come
-        // from a lagging node. This undoes no change that the excerpt has shown: while an excerpt is open,
-        // only a reload adds older messages to the main window, and the loader rejects a reload that would
-        // undo a change in either window.
+        // Where the excerpt overlaps the main window, keep the main window's messages, because the excerpt's
+        // latest page may come from a lagging node. This cannot undo a change that the excerpt has shown. A
+        // message that the excerpt has already shown can enter the main window only through a reload, and the
+        // loader rejects a reload that would undo a change in either window.
         end.value = window.followedBy(end.peek().all);
         this.close();
         onMerged();

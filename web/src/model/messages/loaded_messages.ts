@@ -25,8 +25,8 @@ export class LoadedMessages {
     () => this.#joinsInRange(),
     ({ position }) => position,
   );
-  // The lowest log position of the pages that were loaded in or after the last reload. If a message up to this
-  // position is missing, it has been deleted or is older than the loaded messages.
+  // The lowest log position at which the last reload or a later load read a page. If a message up to this position is
+  // missing, it has been deleted or is older than the loaded messages.
   lowestPagePosition = 0n;
   readonly #joins = signal<ReadonlyMap<bigint, JoinNotice>>(new Map());
   readonly #account: bigint;

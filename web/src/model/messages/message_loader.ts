@@ -268,8 +268,9 @@ export class MessageLoader {
 
   #applyLaterEvents({ position, clusterId }: ResponseSource): void {
     const { feed } = this.#context;
-    // A restored cluster can answer before the feed has noticed the restore. The buffered events would then bring
-    // back messages that the restore lost. The timeline is reloaded when the feed moves to the restored cluster.
+    // A page can come from a restored cluster while the event feed still holds the old cluster's events. Applying
+    // those events would bring back messages that the restore lost, so skip them. The timeline is reloaded when
+    // the feed moves to the restored cluster.
     if (clusterId !== feed.clusterId) return;
     for (const event of feed.since(position)) this.apply(event);
     if (!feed.hasAllSince(position)) void this.#catchUp();

@@ -133,8 +133,8 @@ export class Reading {
     this.#context.readState.direct.add(ids.filter((id) => this.#seenHere.peek().has(id)));
   }
 
-  // Ends any pause in reading, and marks all messages as read unless marking as read is off. Their activity
-  // items stay unread, because the user has not seen the messages.
+  // Ends any pause in reading. Unless the user has turned off marking as read, also marks all messages as read. The
+  // messages' activity items stay unread, because the user may not have looked at the messages.
   markAllSeen(): void {
     if (this.#options.isPreview) return;
     this.#pause.value = undefined;

@@ -70,8 +70,9 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     super.close();
   }
 
-  // Reloads the thread's state from `position` or later. Called by AccountModel.reload(). After a restore from a
-  // backup, the refetcher would otherwise keep waiting for a higher position from the old cluster's log.
+  // Reloads the thread's state from `position` or later. Called by AccountModel.reload(). The refetcher repeats a load
+  // until it reaches the highest position requested so far. A restore from a backup can lower the positions, so this
+  // method resets that target.
   override restart(position: bigint): void {
     void this.#refetcher.restart(position);
   }
@@ -88,8 +89,8 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
   override apply(event: WatchResponse): void {
     super.apply(event);
     this.#guard.recordEvent(event);
-    // Skip an event that the loaded state already includes, because applying it could bring back an earlier
-    // text. A preview has no log position, so every event is applied to it.
+    // Skip an event that the loaded state already includes, because applying it could bring back an earlier text. In a
+    // room preview, the first message is loaded without a log position, so no event is skipped.
     if (this.isPreview || !this.#guard.isLate(event)) this.#applyToFirstMessage(event);
     if (this.#mayChangeFollowing(event)) void this.#refetcher.request(event.position);
   }

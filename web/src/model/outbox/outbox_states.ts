@@ -1,8 +1,8 @@
 // The state machine of an outbox entry. All tabs share the saved entries, so each step runs in one transaction on the
 // stored entry. The state 'sending' means that one tab is sending the entry, and that no earlier attempt with the
-// current request id can have taken effect. The state 'asking' means that an earlier attempt may have taken effect. A
-// second tab changes the state to 'asking' before it sends, because the outcome of the first tab's attempt is unknown
-// to it.
+// current request id can have taken effect. The state 'asking' means that an earlier attempt may have taken effect. If
+// a tab takes over an entry that another tab has started to send, it cannot know the outcome of the other tab's
+// attempt. It therefore changes the state to 'asking' before it sends.
 import { namesOf } from '../common/file_types';
 import type { OutboxEntry } from '../storage/store';
 

@@ -195,8 +195,8 @@ class DatabaseStore {
   }
 }
 
-// Saves entries in the database where possible, and otherwise in memory: the database may be unavailable or
-// full, and a private window of WebKit stores no Blobs. A saved entry never moves to memory, because another
+// Saves entries in the database where possible, and otherwise in memory: the database may be unavailable or full, and a
+// private window of WebKit stores no Blobs. Once an entry is in the database, it never moves to memory, because another
 // tab could then send it a second time.
 class FallbackStore implements Store {
   readonly isShared = true;

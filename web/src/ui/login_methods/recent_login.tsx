@@ -90,7 +90,8 @@ function LoginDialog(question: Question) {
 }
 
 // Returns `guard`, which runs an action that may need a recent login, and `loginDialog`, which the caller must render
-// outside of any form. Single sign-on reloads the page, so the caller must also handle `interrupted` with useResumed().
+// outside of any form. Single sign-on reloads the page, which interrupts the action. To continue after the reload, name
+// the action in guard's `interrupted` argument, and repeat it with useResumed().
 export function useRecentLogin() {
   const [question, setQuestion] = useState<Question>();
   const guard = async <T,>(

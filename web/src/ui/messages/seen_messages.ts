@@ -17,9 +17,9 @@ export function useSeen(
   const isMarkReadOn = useView().app.settings.markRead.value;
   const isLoaded = timeline.loading.value !== 'first';
   const isPaused = timeline.isReadingPaused.value;
-  // When the window regains the focus, put the "New messages" divider above the messages that arrived
-  // meanwhile, if the user had seen all earlier ones. This listener is added before the watcher's, which
-  // marks the visible messages as seen.
+  // When the window regains the focus, put the "New messages" divider above the messages that arrived meanwhile, if the
+  // user had seen all earlier ones. This listener must be added before the focus listener of the SeenWatcher below,
+  // because that listener marks the visible messages as seen.
   useEffect(() => {
     const lifetime = new AbortController();
     const { signal } = lifetime;

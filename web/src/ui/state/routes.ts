@@ -2,12 +2,12 @@
 //   #/                             the start screen, which is Activity
 //   #/activity, #/saved            the Activity and Saved screens
 //   #/conversations                the conversation list of a narrow window. A wide window shows Activity.
-//   #/with/bob, #/with/bob/123     a direct conversation, by name and then by conversation id
+//   #/with/bob, #/with/bob/123     a direct conversation, without and with its conversation id
 //   #/room/general/45              a room. The id is optional, and takes precedence over the name.
 //   #/room/general/45/thread/67    a conversation with an open thread
 //   #/message/89                   the permanent link to a message
 //   #/message/89/activity          the same from a notification, which marks its activity item as read
-// Any of them, except the last two, may end in "/cluster".
+// Any of them, except the last two, may end in "/cluster", which also shows the cluster pane.
 // The fragments of invitation links, reset links and the device login are not routes. See parseAccountLink()
 // and kDeviceLogin.
 import { pathOf } from '../../model/common/names';
