@@ -170,7 +170,8 @@ TEST(CliInput, RejectsMalformedAddresses) {
   });
 }
 
-// Within a message's text, words that look like commands or options are just text.
+// A command name or a negative number within a message's text is just text. An option before the text takes
+// only one word as its value.
 TEST(CliInput, OptionTakesOneWordAndTextTakesTheRest) {
   std::string body;
   Script script;

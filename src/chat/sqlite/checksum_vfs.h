@@ -36,8 +36,9 @@ class ChecksumVfs {
   // Starts verifying the pages of the open database at `path`. Pass false for `are_checksums_current` if a
   // release without checksums may have written to the file. The stored checksums are then discarded.
   void begin_checking(const std::string& path, bool are_checksums_current);
-  // Starts clearing the pages that checkpoints write to the open database at `path`. The database must meet
-  // the requirements of with_unallocated_space_cleared().
+  // From now on, the VFS zeroes the unallocated space in each page that a checkpoint writes to the open
+  // database at `path`, because that space can hold copies of deleted rows. The database must not use
+  // auto_vacuum, and must have fewer than kMaxClearablePages pages (chat/sqlite/unallocated_space.h).
   void begin_clearing(const std::string& path);
   // Zeroes the unallocated space in up to `count` pages that are already in the database file, starting with
   // page `first` (counted from 0). `writer` must use a ChecksumVfs, and no checkpoint may run during the

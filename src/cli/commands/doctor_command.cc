@@ -202,8 +202,11 @@ struct FileStoreArgs {
   bool wait = false;
 };
 
-// Prints each finding when it first appears, because the status line is cut to one row and is drawn only on a
-// terminal. The first finding describes the move. The others are problems, and are printed with their remedy.
+// Prints the findings that are not in `announced` yet, and adds them to that set. `findings[0]` describes the
+// move of the files. The other elements are problems, and are printed with their remedy.
+//
+// The status line that `progress` draws is not enough, because it shows only `findings[0]`, is cut to one
+// row, and appears only on a terminal.
 void announce_new_findings(Progress& progress, const std::vector<Finding>& findings,
                            std::set<std::string>& announced) {
   // A finding does not count as new if only its progress or a duration has changed.

@@ -32,11 +32,13 @@ class MessageSpool {
   // Whether the message's `quoted_key` names an earlier message of its conversation.
   [[nodiscard]] Result<bool> has_quoted_message(const Message& message);
   [[nodiscard]] Result<std::uint64_t> count_sent_before(ConversationId conversation, std::int64_t unix_us);
-  // Visits the messages by conversation, then by `sequence`, and then by time. Among messages with the same
-  // time, replies come last. `visit` may call has_thread_start() and has_quoted_message().
+  // Visits the messages, one conversation after another. Within a conversation, the messages are sorted by
+  // Message::sequence and then by time. If both are equal, replies come last. `visit` may call
+  // has_thread_start() and has_quoted_message().
   //
-  // The conversations are visited in the order of their newest messages' times. Parley sorts conversations by
-  // the id of their last message, so they then appear in the same order as in the source chat.
+  // The conversations are visited from the least recently active to the most recently active. Messages are
+  // imported in this order, so a more recently active conversation gets higher message ids. Parley sorts
+  // conversations by the id of their last message, and therefore lists them in the source chat's order.
   [[nodiscard]] Status for_each(const MessageVisitor& visit);
 
  private:

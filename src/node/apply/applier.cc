@@ -330,9 +330,11 @@ void Applier::run_pending_work(SteadyTime now) {
   prune_probes();
 }
 
-// Drops all waiting probes (see is_probe()) except two: the oldest, whose position the state will reach
-// first, and the newest, which gives stale reads the lowest age. A probe arrives every half second, so probes
-// would otherwise pile up while the state lags.
+// A probe is an answered read barrier without reads. When the state reaches a probe's position, the state is
+// known to be current as of the time when the probe was requested. Stale reads report their data's age from
+// that time. A new probe can arrive every half second, so probes would pile up while the state lags. This
+// function therefore drops all waiting probes except two: the oldest, whose position the state will reach
+// first, and the newest, which will reduce the reported age the most.
 void Applier::prune_probes() {
   const auto oldest = std::ranges::find_if(waiting_reads_, is_probe);
   const auto newest = std::ranges::find_if(waiting_reads_.rbegin(), waiting_reads_.rend(), is_probe);

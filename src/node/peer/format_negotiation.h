@@ -1,6 +1,7 @@
-// FormatNegotiation finds the newest chat command and peer protocol that all members support, from the
-// versions in their Hellos. During a rolling upgrade or downgrade, a newer command in the log would stop the
-// nodes that run the older release. A member's last Hello still counts while the member is offline.
+// FormatNegotiation finds the newest chat command that all members support, and checks whether they all
+// support a given version of the peer protocol. It takes each member's versions from that member's last
+// Hello, even while the member is offline. During a rolling upgrade or downgrade, a newer command in the log
+// would stop the nodes that run the older release.
 //
 // Passive. Used only on the core thread.
 #pragma once

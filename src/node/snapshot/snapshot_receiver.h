@@ -68,7 +68,8 @@ class SnapshotReceiver {
   SnapshotPorts& ports_;
   const std::function<std::string()> next_file_;
   SteadyTime retry_at_;  // After a failure, no transfer starts before this time.
-  // The size of the last snapshot for which there was not enough free space.
+  // The size of the last snapshot for which there was not enough free space. The value never expires, because
+  // deleting rows does not shrink a state's file, so a later snapshot is unlikely to be smaller.
   std::uint64_t needed_bytes_ = 0;
   std::variant<std::monostate, Download, Finalizing> transfer_;
 };

@@ -141,9 +141,9 @@ void SnapshotSender::tick(SteadyTime now) {
   if (ready == nullptr) {
     return;
   }
-  // To keep the entries after the snapshot, the log may exceed its size limit by the snapshot's size. Once
-  // these entries take half of the snapshot's size, stop throttling, or the receiver might need a second
-  // snapshot.
+  // The receiver will need the entries after the snapshot. To keep them, the log may exceed its size limit by
+  // the snapshot's size. Once they total half the snapshot's size, send at full speed. Otherwise compaction
+  // might delete them, and the receiver would need a second snapshot.
   ready->is_urgent = ports_.compaction_limit_keeping(ready->size_bytes / 2) > ready->point.index;
   if (now - ready->last_requested_at >= snapshot_idle_timeout(ready->size_bytes)) {
     drop_snapshot();

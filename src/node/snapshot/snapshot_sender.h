@@ -80,7 +80,7 @@ class SnapshotSender {
   std::variant<std::monostate, Creating, Ready> snapshot_;
   WriteActivity write_activity_;
   SteadyTime retry_at_;  // After a failure, no snapshot is created before this time.
-  // The size of the last snapshot, if it failed for lack of free space. Otherwise zero.
+  // The size of the last snapshot that failed, if the cause was a lack of free space. Otherwise zero.
   std::uint64_t needed_bytes_ = 0;
   std::vector<std::uint64_t> leftover_ids_;
 };

@@ -17,7 +17,8 @@ struct BackupSettings {
 };
 
 // Parses and checks backup-to, backup-every, backup-keep, backup-key-file and the s3-* settings, including
-// the files that they name. Returns nullopt if backup-to is not set, or is "off".
+// the files that they name. Returns nullopt if backup-to is not set, or is "off". However, setting
+// backup-every or backup-keep without backup-to is an error.
 [[nodiscard]] std::expected<std::optional<BackupSettings>, backup_repository::SettingError>
 parse_backup_settings(const backup_repository::SettingLookup& lookup);
 

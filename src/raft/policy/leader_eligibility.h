@@ -43,7 +43,7 @@ class LeaderEligibility {
 
  private:
   // A batch's age is measured in ticks, not in clock time. A late tick counts only once, so a process that
-  // was paused or starved does not mistake the pause for a stalled disk (docs/protocol.md, rule 10).
+  // was paused or starved does not mistake the pause for a stalled disk (docs/protocol.md, rule 11).
   struct Batch {
     std::uint64_t number = 0;
     std::uint64_t submitted_tick = 0;

@@ -84,8 +84,8 @@ void respond_with_results(const BatchSend& batch) {
   const auto broken =
       std::ranges::find_if(errors, [](const auto& error) { return error && node::is_state_broken(*error); });
   if (broken != errors.end() || is_call_wide_error(errors)) {
-    // If this node's state is unusable, fail() forwards the call to the leader. The leader recognizes the
-    // messages that were already sent by their request ids.
+    // If this node's state is unusable, fail() forwards the call to the leader. Some of the messages may
+    // already be committed. Each message keeps its request id, so none is posted twice.
     call->fail(broken != errors.end() ? **broken : *errors.front());
     return;
   }

@@ -34,7 +34,9 @@ export interface FeedHandler {
   onSessionEnd(): void;
 }
 
-// The part of the EventFeed that a list needs to apply the events that are newer than a response.
+// The part of the EventFeed that gives access to recent events. When a list, such as the list of rooms, is
+// loaded from a node, newer events may arrive before the node's response does. The list uses this type to get
+// those events and apply them to the loaded data.
 export type EventHistory = Pick<
   EventFeed,
   'clusterId' | 'since' | 'hasAllSince' | 'hasDiscardedSince' | 'hasReached'
@@ -186,8 +188,8 @@ export class EventFeed implements WatchHandler {
       const { writable } = response.event.value;
       if (writable) this.#markLive();
       else this.#markReadOnly();
-      // Send the state even if it is unchanged. Another tab may have changed its own state after failed
-      // calls.
+      // Send the connection state to the other tabs even if it is unchanged. A tab whose calls have failed
+      // may have set its own connection state to 'reconnecting', and this message corrects that.
       this.#tabs.post({ kind: 'connection', connection: this.#state.peek() });
     }
     this.#tabs.post({

@@ -57,8 +57,8 @@ function renderElement({ tag: Tag, detail }: MarkdownElement, children: Componen
   switch (Tag) {
     case 'hr':
       return <hr />;
-    // Every heading in a message gets the ARIA level 3, because the page's own headings have the levels 1 and
-    // 2.
+    // Every heading in a message gets the ARIA level 3, so that it ranks below the title of the conversation
+    // or thread, which has level 2.
     case 'heading':
       return (
         <div class={`heading heading-${detail ?? ''}`} role="heading" aria-level={3} dir="auto">
