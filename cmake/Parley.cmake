@@ -175,8 +175,8 @@ function(parley_test name)
   parley_register_test(${name} ${alone} COMMAND ${command} LABELS ${arg_LABELS} TIMEOUT ${arg_TIMEOUT})
 endfunction()
 
-# Builds tests/libparley_NAME.so from NAME.cc, for LD_PRELOAD. The library is not sanitized: the sanitizer's runtime is
-# linked into the program, and so already comes before the library.
+# Builds tests/libparley_NAME.so from NAME.cc, for LD_PRELOAD. The library is built without sanitizers. A sanitizer's
+# runtime is linked into the program, so it still intercepts calls before they reach the library.
 function(parley_preload name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "DEPENDS")
   add_library(parley_${name} SHARED ${name}.cc)

@@ -22,8 +22,8 @@ sed -e '1s/^[^:]*://' -e 's/\\$//' "$output.includes" |
   xargs -d '\n' b2sum >"$output.checksums"
 
 # ccache's own key leaves out comments and macro definitions, but a precompiled header depends on them. The checksums
-# are therefore added to the key. This makes it safe to set the "sloppiness" pch_defines, which ccache requires for a
-# precompiled header. It also requires time_macros, which is safe because no header uses __DATE__ or __TIME__.
+# are therefore added to the key. ccache caches a precompiled header only if CCACHE_SLOPPINESS relaxes two checks.
+# pch_defines is safe because of the checksums, and time_macros is safe because no header uses __DATE__ or __TIME__.
 export CCACHE_EXTRAFILES=$output.checksums CCACHE_SLOPPINESS=pch_defines,time_macros
 export CCACHE_IGNOREOPTIONS='-Xclang=-isysroot*' # This option's folder differs between clones.
 "${launcher[@]}" "$@"

@@ -21,9 +21,9 @@ quick_stages=(
   'browser journey      |  2 | test_core_browser_spec            | web'
   'unit and simulation  |  5 | test_quick_unit_tests'
 )
-# Do not rename the stage "core process suites" without updating .ci/run, which starts the linters in the background when
-# that stage's log appears. The stage "prebuild asan" runs in the background at the lowest priority (the track "idle"),
-# and "build asan" finishes whatever it has not built by then.
+# Do not rename the stage "core process suites" without updating .ci/run, which starts the linters in the background
+# when that stage's log appears. The stage "prebuild asan" starts the asan build in the background at the lowest
+# priority (the track "idle"), and the stage "build asan" later finishes that build.
 all_stages=(
   'install              |  2 | require_packages build test webkit'
   'build release        | 11 | build_targets release'

@@ -12,9 +12,9 @@ struct FanOutTimes {
   std::chrono::nanoseconds reader_cpu{};
 };
 
-// Opens `connections` TCP connections over the loopback interface. One thread then writes the bytes of a
-// typical event to each, while another thread reads them with epoll. Returns the times of the round with the
-// median elapsed time. Ends the process if a socket cannot be opened.
+// Opens `connections` TCP connections over the loopback interface. In each of several rounds, one thread
+// writes the bytes of a typical event to every connection, while another thread reads them with epoll.
+// Returns the times of the round with the median elapsed time. Ends the process if a socket cannot be opened.
 [[nodiscard]] FanOutTimes measure_loopback_fan_out(std::size_t connections);
 
 }  // namespace parley::bench

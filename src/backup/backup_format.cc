@@ -70,9 +70,9 @@ std::string encode_header(const Contents& contents) {
   return header;
 }
 
-// header_size() and blob_frame_size() take the bytes that have arrived so far of the backup's header or of a
-// blob's frame, and return how many bytes it needs in all. That number depends on a field near the start.
-// Until the field has arrived, they return the minimum size, so call them again when more bytes arrive.
+// header_size() returns the full size of the backup's header, and blob_frame_size() that of a blob's frame.
+// The argument holds the bytes that have arrived so far. The size depends on a field near the start. Until
+// that field has arrived, the functions return the minimum size, so call them again when more bytes arrive.
 std::size_t header_size(std::string_view header) {
   const bool has_count =
       header.size() >= kHeaderBytes && base::read_le<std::uint32_t>(header, kHeaderMagic.size()) == kFormat;

@@ -28,7 +28,7 @@ struct PlannedBlob {
 };
 
 // Divides the space of all possible ids into consecutive ranges of equal size. `ids` is the number of ids to
-// be processed. There are enough ranges that a range holds at most `max_ids` of those ids on average.
+// be processed. The ranges are halved until the average number of those ids per range is at most `max_ids`.
 std::vector<IdRange> ranges_that_fit(std::uint64_t ids, std::size_t max_ids) {
   std::vector<IdRange> ranges{IdRange()};
   while (ids > max_ids * ranges.size() && ranges.front().can_split()) {
@@ -120,8 +120,9 @@ class BackupWriter {
     return done;
   }
 
-  // Returns the source's blobs in the ranges, sorted by id. The plan is to upload a blob that the repository
-  // lacks, and to check an existing object if its size is wrong or this backup makes a full check.
+  // Returns the source's blobs in the ranges, sorted by id. A blob is marked for upload if the repository
+  // lacks it. It is marked for a check if its object has the wrong size, or if this backup makes a full
+  // check.
   Result<std::vector<PlannedBlob>> plan_blobs(std::span<const IdRange> ranges) {
     std::vector<PlannedBlob> blobs;
     const auto visited = source_.visit_blobs([&](const base::ReferencedBlob& blob) {
@@ -194,8 +195,8 @@ class BackupWriter {
       return {};
     }
     repaired_objects_ += *state == ObjectState::damaged ? 1U : 0U;
-    // Blobs are not compressed, because most files are compressed already. It also lets plan_blobs() predict
-    // each object's size, and so detect a truncated object in a listing.
+    // Blobs are not compressed, because most files are compressed already. Without compression, plan_blobs()
+    // can also predict each object's size, and so detect a truncated object in a listing.
     return write_object(blob.id, *contents, Compression::none);
   }
 

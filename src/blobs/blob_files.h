@@ -39,8 +39,8 @@ class BlobFiles {
   // Returns once the blob is on stable storage. The blob's folders are created and synced first, unless
   // `is_bucket_durable` is true. Concurrent calls must be for different buckets.
   [[nodiscard]] wal::DiskResult<void> write_synced(const Blob& blob, bool is_bucket_durable) const;
-  // Writes the blob for a journal, without syncing any folder. With Sync::none, a power failure can leave a
-  // damaged file. Concurrent calls must be for different journals.
+  // Writes the file of a blob that belongs to `journal`, without syncing any folder. With Sync::none, a power
+  // failure can leave a damaged file. Concurrent calls must be for different journals.
   enum class Sync : std::uint8_t { none, before_rename };
   [[nodiscard]] wal::DiskResult<void> write_for_journal(const Blob& blob, unsigned journal, Sync sync) const;
 

@@ -55,8 +55,8 @@ class BlobService {
   [[nodiscard]] bool inspect_disk();
 
   void on_message(base::NodeId from, const Message& message);
-  // Does pending work, and returns the time at which step() must be called next. Also call step() after every
-  // other method, or after a few of them in a row.
+  // Does pending work, and returns the time at which step() must be called next. Also call step() after
+  // calling any of the other methods. One step() is enough after a few such calls in a row.
   [[nodiscard]] Time step();
 
  private:

@@ -29,9 +29,8 @@ class CatchUp {
   void on_peers_answered();
 
   [[nodiscard]] bool is_behind() const;
-  // If this node is behind, keeps it behind until `round` has finished, and returns true. A peer that has
-  // requested `round` then need not wait for the round to end, because this node does not report ready before
-  // then.
+  // If is_behind() is true, makes it stay true until `round` has finished, and returns true. This node then
+  // cannot report ready before the round ends, so the peer that requested the round need not wait for it.
   [[nodiscard]] bool stay_behind_until(RoundNumber round);
 
  private:

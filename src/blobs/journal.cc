@@ -53,8 +53,8 @@ wal::DiskResult<void> sync_blob_file(const BlobFiles& blob_files, const base::Bl
     return success_if_missing(file.error());  // The scrubber may have deleted the blob.
   }
   const auto synced = (*file)->sync_data();
-  // A successful sync is not enough. If the kernel failed to write the file while it was closed, the kernel
-  // may have discarded both the data and the error. So read the file back and check its hash.
+  // A successful sync is not enough. If writeback failed while no process had the file open, the kernel may
+  // have discarded both the data and the error. So read the file back and check its hash.
   if (const auto data = blob_files.read(hash); synced && data && data->empty()) {
     return std::unexpected(wal::DiskError{.operation = "verify", .path = path, .errno_value = EIO});
   }

@@ -90,9 +90,9 @@ class Scrubber {
       return !is_reading_state && to_delete.empty() && to_verify.empty() && to_fetch.empty() && fetching == 0;
     }
   };
-  // The progress of one kind of ScrubRequest. Each request names a log position. This holds the highest
-  // position that was requested, the highest that a finished round has covered, and the report of the latest
-  // such round.
+  // The progress of one kind of ScrubRequest. Each request names a log position. `requested` is the highest
+  // position that was requested, and `finished` is the highest that a finished round has covered. `report`
+  // comes from the latest round that covered `finished`.
   struct RequestProgress {
     base::Position requested;
     base::Position finished;
@@ -113,8 +113,9 @@ class Scrubber {
   RoundNumber begun_;
   RoundNumber finished_;
   RoundNumber requested_;
-  // The round that was requested when the blob folder was last found emptied. Up to and including this round,
-  // every fetched blob is taken to replace a lost one, and makes is_refilling() true.
+  // When check_folder() finds that the blob folder was emptied, it requests a round and stores the number
+  // here. Up to and including that round, every fetched blob counts as a replacement for a lost blob, and
+  // makes is_refilling() true.
   RoundNumber refill_round_;
   std::vector<base::BlobHash> backlog_;  // The blobs that the last round failed to repair, sorted.
   bool is_due_ = false;

@@ -39,7 +39,7 @@ class WriteQueue {
   WriteQueue(Store& store, RunJob run_job) : store_(store), run_job_(std::move(run_job)) {}
 
   // Queues a blob. `done` receives PutResult::on_disk once the blob would survive a crash. If the disk or the
-  // queue is full, `done` is called before this method returns.
+  // queue is full, `done` receives a failure before this method returns.
   void add(const Blob& blob, Done done);
   // Like add(), but accepts the blob even if the queue is full. The caller must limit these calls itself.
   void add_beyond_limit(const Blob& blob, Done done);

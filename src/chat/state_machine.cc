@@ -252,9 +252,8 @@ struct StateMachine::State {
     if (code == SQLITE_OK && mode == SQLITE_CHECKPOINT_TRUNCATE) {
       on_wal_restarted();
     }
-    // Judge the result by the frame counts, because SQLite also returns SQLITE_BUSY if it has copied all
-    // frames and a reader only keeps the WAL from restarting. The counts are negative if the checkpoint could
-    // not run at all.
+    // Judge the result by the frame counts. SQLite can return SQLITE_BUSY even after copying all frames, if a
+    // reader keeps the WAL from restarting. The counts are negative if the checkpoint could not run at all.
     if (frames < 0 || frames != copied_frames) {
       return false;
     }

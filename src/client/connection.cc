@@ -102,9 +102,9 @@ ConnectResult Connection::connect(std::chrono::steady_clock::time_point deadline
 ConnectResult Connection::connect(grpc::Channel& channel, std::chrono::steady_clock::time_point deadline) {
   grpc_connectivity_state state = channel.GetState(true);
   // An earlier failure may be out of date, because the server may have come back during the channel's
-  // backoff. So reconnect now. gRPC stays in TRANSIENT_FAILURE while it reconnects, and also if that fails,
-  // so only a success can be observed. Wait only briefly for it: the channel keeps reconnecting in the
-  // background, and a later call finds it ready.
+  // backoff. So reconnect now. Only a successful reconnect changes the state: gRPC stays in TRANSIENT_FAILURE
+  // both during the attempt and after a failed one. Therefore wait only briefly. The channel keeps
+  // reconnecting in the background, so a later call can find it ready.
   if (state == GRPC_CHANNEL_TRANSIENT_FAILURE) {
     grpc::experimental::ChannelResetConnectionBackoff(&channel);
     const auto until = std::min<std::chrono::steady_clock::time_point>(

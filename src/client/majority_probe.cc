@@ -64,9 +64,9 @@ void MajorityProbe::on_heartbeat(const v1::Heartbeat& heartbeat, Time now) {
   is_probing_ = true;
   failed_probes_ = 0;
   cluster_id_ = heartbeat.as_of().cluster_id();
-  // The watched node may recover soon, so the first probe of another node waits until the watched node's data
-  // is kGracePeriod old, assuming that it gets no update. Later heartbeats do not postpone the probe: if they
-  // show fresh data but the node is still not writable, the node has some other problem.
+  // The watched node may recover soon, so wait before probing another node. The wait is kGracePeriod minus
+  // the current age of the watched node's data. Later heartbeats do not extend the wait: if they show fresh
+  // data but the watched node is still not writable, that node has some other problem.
   due_ = now + kGracePeriod - std::min(kGracePeriod, age_of(heartbeat.as_of()));
 }
 

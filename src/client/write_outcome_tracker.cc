@@ -31,12 +31,13 @@ bool is_retryable(const AttemptError& attempt) {
 // is far behind. Such a write was certainly not executed, so it is safe to retry under a new id.
 //
 // The id is new, so only this call can have used it. However, a node can forward a write twice, for example
-// after a change of leader, and then this can happen:
+// after a change of leader. An executed write can then be rejected too:
 // 1. The first copy is executed. Its stored result would normally answer the second copy, because results are
 //    kept for 24 hours of cluster time, and are looked up before any refusal.
-// 2. The number of stored results is at its limit, so this result, which has the oldest id, is dropped.
+// 2. The number of stored results is at its limit, and this result has the oldest id, so it is dropped.
 // 3. The second copy is rejected as forgotten.
-// So a node that may have forwarded two copies omits the position from the error, making is_final() false.
+// So a node that may have forwarded two copies clears `error.position`. is_final() is then false, and this
+// function returns false.
 bool WriteOutcomeTracker::was_too_old_when_generated(const base::Error& error) const {
   return own_id_unix_ms_ && error.reason == "REQUEST_ID_FORGOTTEN" && error.is_final() &&
          *own_id_unix_ms_ < error.server_time_unix_ms - base::kStoredResultLifetime_ms;

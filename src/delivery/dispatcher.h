@@ -2,8 +2,8 @@
 // saved (docs/delivery.md). A leader creates one from the saved positions, and discards it when its term
 // ends.
 //
-// The class is passive and deterministic. Its caller runs the scans, sends the requests, saves the positions
-// and passes in the time. It holds only ids, never the text of a message. Not thread-safe.
+// The class is passive and deterministic, and holds only ids, never the text of a message. Its caller runs
+// the scans, sends the requests, saves the positions and passes in the time. Not thread-safe.
 #pragma once
 
 #include <cstddef>

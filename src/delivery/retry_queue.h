@@ -56,8 +56,8 @@ class RetryQueue {
   [[nodiscard]] std::optional<std::int64_t> next_attempt_ms() const;
   // Returns the notices to send. They stay in the queue until end_attempt().
   [[nodiscard]] std::vector<chat::Notice> begin_attempt(std::int64_t now_ms);
-  // Records the outcome of the attempt in flight. Returns whether any notice was finished or set aside, so
-  // that the delivery position may have advanced.
+  // Records the outcome of the attempt in flight. Returns true if any notice was finished or set aside, in
+  // which case the delivery position may have advanced.
   [[nodiscard]] bool end_attempt(const AttemptEnd& end, std::int64_t now_ms);
 
   // Finds the notice that will expire first, and returns the time of its newest send or edit. The notice

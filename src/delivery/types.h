@@ -50,8 +50,8 @@ struct Limits {
   std::int64_t save_interval_ms = 1'000;
   std::int64_t idle_save_interval_ms = 30'000;
 
-  // A catch-up scan for the receiver that is nearest to the head starts early enough to serve the receivers
-  // that are at most this many positions behind that receiver.
+  // When a catch-up scan serves the lagging receiver that is nearest to the head, the scan also covers the
+  // receivers that are at most this many positions further behind.
   std::uint64_t catch_up_span = 5'000;
 };
 

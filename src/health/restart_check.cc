@@ -103,11 +103,11 @@ void check_catch_up(const RestartSituation& situation, Obstacles& obstacles) {
   }
 }
 
-// Adds an obstacle if some files may exist only on this node, because every ready peer is missing chunks. If
-// no peer is ready, this check adds nothing.
+// Adds an obstacle if every ready peer is missing chunks, because some files may then exist only on this
+// node. If no peer is ready, this check adds nothing.
 //
-// A peer counts as having all chunks if it is missing no more of them than this node, and its disk for files
-// is not full. This allows for chunks that are lost on every node, which waiting would not bring back.
+// A peer's missing chunks are ignored if this node is missing at least as many, and the peer's disk for files
+// is not full. Such chunks may be lost on every node, and waiting would not bring them back.
 void check_file_copies(const RestartSituation& situation, const NodeObservation& self, Obstacles& obstacles) {
   const double own_missing = self.report ? self.report->missing_chunks : 0;
   bool has_ready_peer = false;

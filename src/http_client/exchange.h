@@ -43,8 +43,9 @@ class Exchange {
 
   // After a failure, returns the phase in which the exchange failed.
   [[nodiscard]] Phase phase() const { return phase_; }
-  // Describes the failure, if there was one. A connection that closes before the response is complete counts
-  // as a failure, even if the response declared no length. status() and take_body() remain usable.
+  // Describes the failure, if there was one. A response with neither a length nor chunks ends only when the
+  // connection closes, which also counts as a failure. status() and take_body() remain usable after a
+  // failure.
   [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
   [[nodiscard]] bool has_ended() const { return phase_ == Phase::complete || failure_.has_value(); }
 

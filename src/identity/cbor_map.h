@@ -23,8 +23,8 @@ struct CborMap {
   [[nodiscard]] std::string bytes(const Label& label) const;  // Empty if there is no such byte string.
 };
 
-// Reads the map at the start of `bytes`. Rejects repeated labels, tags and indefinite lengths, which
-// authenticators must not send, and maps with more than 256 items at all levels together.
+// Reads the map at the start of `bytes`. Rejects tags, indefinite lengths and repeated labels, which
+// authenticators must not send. Also rejects a map with more than 256 items, including nested ones.
 [[nodiscard]] std::optional<CborMap> read_cbor_map(std::string_view bytes);
 
 }  // namespace parley::identity

@@ -12,8 +12,8 @@ namespace {
 constexpr std::size_t kMaxProviderUrlBytes = 2048;
 constexpr std::string_view kDiscoveryPath = "/.well-known/openid-configuration";
 
-// Returns whether `url` is a well-formed HTTPS URL without a fragment. Discovery cannot leave this check to
-// the outbound client, because only browsers request the authorization URL.
+// Returns whether `url` is a well-formed HTTPS URL without a fragment. The outbound client cannot make this
+// check for the authorization URL, because only browsers request that URL. So discovery makes the check.
 bool is_https_url(const std::string& url) {
   return url.starts_with("https://") && url.size() <= kMaxProviderUrlBytes && !url.contains('#') &&
          std::ranges::all_of(url, [](unsigned char byte) { return byte > ' '; }) &&

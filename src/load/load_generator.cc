@@ -228,7 +228,7 @@ void LoadGenerator::Engine::step(Time until, LoadStats& stats) {
 
 // Starts the retries and new operations that are due. Returns the time at which the next retry or new
 // operation can start, or Time::max() if none is scheduled. If an operation is due but all clients are busy,
-// only the retries are considered.
+// the returned time is that of the next retry.
 LoadGenerator::Time LoadGenerator::Engine::start_due(Time now, LoadStats& stats) {
   while (!retries_.empty() && retries_.top().first <= now) {
     Caller* const caller = retries_.top().second;

@@ -23,9 +23,10 @@ class ServerAffinity {
   explicit ServerAffinity(std::size_t servers, client::SkipTimes skip = {});
 
   // Returns the index of the server for a client's next call: the `preferred` server (modulo the number of
-  // servers) or, while that server is failing, the next one that works. A failing server is chosen if its
-  // probe is due, or if no working server can be chosen. `avoid` is the server at which this operation has
-  // just failed, and is chosen only if it is the only server.
+  // servers) or, while that server is failing, the next one that works. As an exception, a failing server is
+  // chosen when it is time to probe whether that server is back, or if no working server can be chosen.
+  // `avoid` is the server at which this operation has just failed, and is chosen only if it is the only
+  // server.
   [[nodiscard]] std::size_t choose(std::size_t preferred, std::optional<std::size_t> avoid, Time now);
   void on_response(std::size_t server);
   void on_failure(std::size_t server, Time now);

@@ -41,8 +41,8 @@ health::Finding unknown_place_finding(const std::string& reason) {
 
 }  // namespace
 
-// The parts that exist only if the settings name a file store. Each kind of call has its own workers, so that
-// a slow store delays neither the cache nor the nodes' disks.
+// The parts that exist only if the settings name a file store. Each kind of work has its own threads, so that
+// a slow store delays neither reads from the cache nor access to the blobs on the nodes' disks.
 struct FileStorage::Configured {
   Configured(const FileStoreSettings& settings, const std::string& data_folder,
              const outbound::ClientOptions& outgoing, FileCluster& cluster, std::stop_token stop)
@@ -344,8 +344,8 @@ std::vector<health::Finding> FileStorage::findings() {
   }
   auto findings =
       diagnose_file_store(view->record, reports, RestoreGuard(access_).is_rehearsal().value_or(false));
-  // Operators delete the store's objects once this finding is "ok". A node that is still replaying the log
-  // may see a state from before the move, so it must not report "ok".
+  // Operators wait for this finding to be "ok" before they delete objects from the store. A node that is
+  // still replaying the log may see an outdated file storage record, so it must not report "ok".
   if (!has_caught_up && findings.front().health == health::Health::ok) {
     findings.front() = unknown_place_finding("it has not caught up with the cluster since it started");
   }

@@ -34,7 +34,7 @@ class AddressCache {
   AddressCache& operator=(const AddressCache&) = delete;
 
   // Returns the host's addresses, or an empty list if no lookup has found any. Returns nullopt if the caller
-  // must wait for a lookup, and call again after `on_lookup_finished`.
+  // must wait for a lookup. In that case, call find() again after `on_lookup_finished` has run.
   //
   // If the last lookup finished between one and ten minutes ago, the addresses are still returned while a new
   // lookup refreshes them. If a lookup fails, the previous addresses stay in use, however old they are, so

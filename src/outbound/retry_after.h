@@ -6,8 +6,8 @@
 
 namespace parley::outbound {
 
-// Returns the seconds to wait that a Retry-After header asks for, as a number or as an HTTP date. The result
-// is 0 for a malformed header, and at most 8 days, which covers a rate limit that applies to one week.
+// Parses a Retry-After header, which holds a number or an HTTP date, and returns the seconds to wait. The
+// result is 0 for a malformed header. It is at most 8 days, which covers a weekly rate limit.
 [[nodiscard]] std::int64_t parse_retry_after(const std::string& header, std::int64_t now_unix_s);
 
 }  // namespace parley::outbound

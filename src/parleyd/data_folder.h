@@ -11,8 +11,9 @@
 namespace parley::parleyd {
 
 // Deletes the node's data in `path`, for --reset. Deletes nothing and returns an error if another process is
-// using the folder, or if the folder contains a file that is not a node's, because `path` might be a user's
-// home folder by mistake. Some harmless entries, such as lost+found, are ignored and left in place.
+// using the folder, or if the folder contains a file that no node created. Such a file suggests that `path`
+// is wrong, for example a user's home folder. Some harmless entries, such as lost+found, are ignored and
+// kept.
 [[nodiscard]] std::expected<void, std::string> empty_data_folder(wal::FileSystem& files,
                                                                  const std::string& path);
 

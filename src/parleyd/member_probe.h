@@ -19,8 +19,9 @@ enum class MemberState : std::uint8_t {
   // The node at the member's address has been wiped, or belongs to another cluster that accepts no writes.
   without_our_data,
   other_cluster,  // The node at the member's address belongs to another cluster, which accepts writes.
-  // The member responds, but its cluster is unknown. For example, a firewall blocks the client port, or the
-  // member runs a release before 0.1.3, whose metrics lack the cluster id.
+  // The member responds on its peer port or client port, but its cluster id could not be read from its
+  // metrics. For example, a firewall blocks the client port, or the member runs a release before 0.1.3, whose
+  // metrics lack the id.
   unidentified,
   running,
 };

@@ -95,11 +95,12 @@ void MembershipRecorder::derive_guard() {
   base::MembershipRecord others = record_;
   std::erase_if(others, [this](const base::RecordedNode& node) { return node.id == options_.id; });
   const bool is_enrolled_only = std::ranges::any_of(others, is_enrollment_entry);
-  // With --reset or --cluster, the operator allows a new cluster to be bootstrapped, but only if the old one
-  // no longer exists. Bootstrap already requires the nodes in --cluster to have no data. The former members
-  // that --cluster does not list must have no data either. But if `parley cluster join-tls` has enrolled
-  // this machine in a cluster, and the settings name no other node, the node waits to join that cluster
-  // instead.
+  // With --reset or --cluster, the operator allows a new cluster to be bootstrapped, provided that no former
+  // member still has data. Bootstrap itself checks the nodes in --cluster, so the guard lists only the other
+  // former members.
+  //
+  // There is one exception. If `parley cluster join-tls` has enrolled this machine in a cluster, and the
+  // settings name no other node, the node waits to join that cluster instead of bootstrapping.
   const bool may_start_over = options_.reset || options_.has_cluster_list;
   if (may_start_over && !(is_enrolled_only && would_bootstrap_alone(options_))) {
     for (const base::RecordedNode& node : others) {
@@ -148,9 +149,9 @@ bool MembershipRecorder::log_reason_for_waiting() const {
 }
 
 void MembershipRecorder::update(const node::NodeStatus& status) {
-  // A node that has just started or is still joining does not know the current members yet. While a wiped
-  // node replays the log, its status shows old configurations, which may lack current members. `age_ms` is
-  // set only after the node's first read barrier, and so after that replay.
+  // Record nothing until this node knows the current members. A node that has just started or is still
+  // joining does not know them yet. A wiped node shows old configurations while it replays the log. That
+  // replay is over once `age_ms` is set, which happens only after the node's first read barrier.
   if (status.leader.is_none() || !status.as_of.age_ms ||
       std::ranges::find(status.nodes, status.self, &node::MemberStatus::id) == status.nodes.end()) {
     return;

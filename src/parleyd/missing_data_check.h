@@ -12,8 +12,8 @@
 
 namespace parley::parleyd {
 
-// Returns an error if the node must not start. Otherwise returns the BootstrapGuard for the replica.
-// That is the MembershipRecorder's `guard`, with `refuses_to_start_after_lost_log` filled in.
+// Returns an error if the node must not start. Otherwise returns `guard` for use by the replica, with
+// `refuses_to_start_after_lost_log` filled in. The caller obtains `guard` from MembershipRecorder.
 //
 // Call this before the replica opens the data folder. The replica enforces the guard too, but by then it has
 // created a log, and --restore refuses a folder that has a log.

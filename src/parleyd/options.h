@@ -97,8 +97,8 @@ struct Options {
 // Returns nullopt otherwise.
 [[nodiscard]] std::optional<std::string> find_wrong_port_in_cluster(const Options& options);
 
-// Returns a warning if this node's --peer port differs from the port of its entry in --cluster, which works
-// only with port forwarding. Returns nullopt otherwise.
+// Returns a warning if this node's --peer port differs from the port of its entry in --cluster, or else
+// nullopt. Different ports work only with port forwarding.
 [[nodiscard]] std::optional<std::string> find_peer_port_mismatch(const Options& options);
 
 // Returns a warning if --cluster mixes loopback and other addresses, because other machines cannot reach a

@@ -9,7 +9,7 @@
 
 namespace parley::parleyd {
 
-// Deletes the node's data if another member confirms that it has a complete copy, and otherwise sets the data
+// Deletes the node's data if another member is confirmed to hold a complete copy, and otherwise sets the data
 // aside. Logs which of the two happened.
 [[nodiscard]] std::expected<void, std::string> reset_data(wal::FileSystem& files, const Options& options);
 

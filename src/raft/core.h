@@ -169,9 +169,10 @@ class Core {
   // Starts a membership change by joint consensus (Raft thesis 4.3). Only one change can be in progress.
   // `next` is the final configuration and must not be joint.
   //
-  // If next.leaves_joint_by_itself is true, the leader completes the change automatically, and skips the
-  // joint configuration if at most one voter is added or removed. Otherwise the leader enters a joint
-  // configuration. After that is committed, the caller leaves it by proposing the same `next` again.
+  // If next.leaves_joint_by_itself is false, the leader enters a joint configuration. Once that configuration
+  // is committed, the caller completes the change by proposing the same `next` again. If the flag is true,
+  // the leader completes the change automatically, and skips the joint configuration if at most one voter is
+  // added or removed.
   //
   // A change of the voters is rejected unless a majority of the new voters is active and caught up. Without
   // this check, the cluster could become unable to elect a leader, because a node with an empty log never

@@ -160,9 +160,9 @@ node::CallToLeader CallBase::make_leader_call() {
           .may_have_happened = has_proposed_};
 }
 
-// Forwarding is safe even if this node has already proposed the command. The leader's attempt has the same
-// request id, so the write takes effect only once. A proposed write that is not safe to repeat fails instead
-// of being forwarded.
+// This node may already have proposed the write. If the write has a request id, forwarding it is still safe,
+// because the leader's attempt uses the same id, so the write takes effect only once. A proposed write that
+// is not safe to repeat fails instead of being forwarded.
 void CallBase::forward_to_leader() {
   node().call_leader(make_leader_call(), [self = shared_from_this()](base::Result<std::string> result) {
     self->post([self, result = std::move(result)]() mutable { self->complete(std::move(result)); });

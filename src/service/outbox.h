@@ -25,10 +25,10 @@ class Outbox : public ReplyStream {
   Outbox(std::size_t max_messages, std::size_t max_size_bytes, std::function<void()> wake)
       : max_messages_(max_messages), max_size_bytes_(max_size_bytes), wake_(std::move(wake)) {}
 
-  // use_encoder() sets a function with which send() turns each message into the bytes to write to the client,
-  // on the thread that calls send(). Several streams may share those bytes, so the encoder counts them
-  // against the response budget, and each outbox counts only its own overhead. use_encoder() must be called
-  // before the first send().
+  // use_encoder() sets a function that turns each message into the bytes to write to the client. send() calls
+  // this encoder on the caller's thread. Several streams may share the encoded bytes, so the encoder counts
+  // them against the response budget, and each outbox counts only its own overhead. use_encoder() must be
+  // called before the first send().
   using Encoded = std::shared_ptr<const std::string>;
   using Encoder = std::function<Encoded(std::string message, ResponseBudget* budget)>;
   void use_encoder(Encoder encoder) { encoder_ = std::move(encoder); }

@@ -37,8 +37,8 @@ bool Stream::send(std::string message) {
 }
 
 void Stream::send_unless_backlogged(std::string message) {
-  // A client counts as slow once this many responses are queued. The limit is far below the capacity of the
-  // transport's queue, so that responses which may be lost never fill that queue.
+  // `message` is dropped if this many responses are already queued. The limit is far below the capacity of
+  // the transport's queue, so that this method never fills that queue.
   constexpr std::size_t kBacklogMessages = 16;
   if (is_closed_) {
     return;

@@ -40,8 +40,8 @@ void print_total(const RunTotals& total, double spent_s) {
       total.elections, total.writes, total.reads, total.fault_count, total.states_compared);
 }
 
-// Repeats a failed run with a low limit on faults at which it still fails (see min_faults_to_fail()), and
-// prints the end of its trace.
+// Repeats a failed run with fewer faults if that still reproduces the failure (see min_faults_to_fail()), and
+// prints the end of the run's trace.
 void minimize_and_print_trace(const RunOptions& failing) {
   RunOptions minimal = failing;
   minimal.max_faults = min_faults_to_fail(failing);

@@ -81,8 +81,9 @@ Result<void> remove_matching(const std::string& folder, bool (*matches)(std::str
   return error ? std::unexpected("cannot list " + folder + ": " + error.message()) : Result<void>();
 }
 
-// Makes space for one more offer. A failed attempt to start a rotation can leave an offer behind. Several
-// are kept, because nodes may start rotations at the same time, and any of those may succeed.
+// Makes space for one more offer. Offers can pile up, because a failed attempt to start a rotation can leave
+// one behind. The folder must still hold several, because nodes may start rotations at the same time, and any
+// of those rotations may succeed.
 void remove_oldest_offers(const std::string& folder) {
   constexpr std::size_t kMaxOffers = 16;
   std::error_code ignored;

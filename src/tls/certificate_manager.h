@@ -72,8 +72,8 @@ class CertificateManager {
 
   // Returns a copy of the CAs that this node trusts.
   [[nodiscard]] CaSet cas() const;
-  // Stores the new CA with CaSet::store_offer(). It also makes the node refuse joins for a few seconds,
-  // because a rotation is about to begin, and a machine that joined now would not have the new CA.
+  // Stores the new CA with CaSet::store_offer(), and makes the node refuse joins for a few seconds. A
+  // rotation is about to begin, and a machine that joined now would not have the new CA.
   [[nodiscard]] Result<void> store_offered_ca(const CertificateAuthority& offered, std::int64_t now_unix_s);
   // Runs one step of a CA rotation on the set of CAs. New connections then use the resulting set.
   [[nodiscard]] Result<void> change_cas(const std::function<Result<void>(CaSet&)>& step,

@@ -172,8 +172,9 @@ Result<JoinToken> create_join_token(const std::string& folder, std::int64_t now_
   if (const auto stored = write_tls_file(file, payload); !stored) {
     return std::unexpected(stored.error());
   }
-  // A CA rotation deletes all join tokens. If one began after the fingerprint was read, it may have done so
-  // before this token's file was written. So check again, and delete the file if a rotation has begun.
+  // A CA rotation deletes all join tokens. A rotation that began after the fingerprint was read may have
+  // missed this token, whose file did not exist yet. So check again, and delete the file if a rotation has
+  // begun.
   if (fingerprint_for_token(folder) != fingerprint) {
     ::unlink(file.c_str());
     return std::unexpected("a CA rotation has just begun; try again when it has finished");

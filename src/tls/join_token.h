@@ -50,8 +50,8 @@ struct JoinToken {
                                                       const CertificateAuthority& ca,
                                                       std::string_view request, std::int64_t now_unix_s);
 
-// Redeems `token` for the CA. `peer` must be the peer port of the node in whose folder the token was created.
-// The secret is sent only if the CA with the token's fingerprint has signed the node's certificate.
+// Trades `token` for the CA. `peer` must be the peer port of the node in whose folder the token was created.
+// Sends `token.secret` only if that node's certificate is signed by the CA that matches `token.fingerprint`.
 [[nodiscard]] std::expected<CertificateAuthority, Failure> fetch_ca(const base::Address& peer,
                                                                     const JoinToken& token,
                                                                     BlockingConnection::Time deadline);

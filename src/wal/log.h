@@ -92,9 +92,9 @@ class Log {
   [[nodiscard]] DiskResult<void> append(const raft::StorageBatch& batch);
   // Group commit: stores several batches that queued up while the disk was busy, with one write and one sync.
   //
-  // A batch that installs a snapshot starts a new write (rule 8), so a call can fail after storing the
-  // batches before it. A caller that retries after errors may therefore pass such a batch only at the front
-  // of `batches`. Otherwise a retry would store the earlier batches twice.
+  // A batch that installs a snapshot starts a new write (rule 8). If that write fails, the earlier batches
+  // are already stored, and a retry would store them twice. A caller that retries after errors must therefore
+  // make sure that only the first of `batches` installs a snapshot.
   [[nodiscard]] DiskResult<void> append_all(std::span<const raft::StorageBatch> batches);
   // Writes a seal, which is a batch without entries. Recovery never discards a batch that has a successor, so
   // after a seal, damage to the previous batch cannot be mistaken for a torn tail. Does nothing if the last

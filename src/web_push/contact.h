@@ -14,8 +14,8 @@ inline constexpr std::size_t kMaxContactBytes = 256;
 
 class Contact {
  public:
-  // Accepts an e-mail address, with or without "mailto:", or an https:// URL. The address needs a public
-  // domain name, because Apple rejects every push whose contact is, for example, at localhost. The error is a
+  // Accepts an e-mail address, with or without "mailto:", or an https:// URL. Both forms need a public domain
+  // name, because Apple rejects every push whose contact is, for example, at localhost. The error is a
   // message for people.
   [[nodiscard]] static std::expected<Contact, std::string> parse(std::string_view text);
 

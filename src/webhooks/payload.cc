@@ -20,9 +20,9 @@ std::unexpected<Refusal> invalid_payload(std::string explanation) {
   return std::unexpected(Refusal{RefusalKind::invalid_payload, std::move(explanation)});
 }
 
-// Checks that the JSON is not nested too deeply and does not have too many values. Returns it with the raw
-// line breaks and tabs inside its strings escaped. Those are invalid in JSON, but shell scripts produce them
-// when they paste a command's output between quotation marks.
+// Checks that the JSON is not nested too deeply and does not have too many values. Returns a copy in which
+// raw line breaks and tabs inside strings are escaped. JSON forbids these raw characters, but shell scripts
+// produce them when they paste a command's output between quotation marks.
 std::expected<std::string, Refusal> prepare_json(std::string_view json) {
   std::string prepared;
   std::size_t depth = 0;

@@ -103,8 +103,9 @@ TEST(Accounts, J4_RejectsCommandsThatVerifiedTheOldPassword) {
                                         .new_password_hash = hash});
   };
   EXPECT_EQ(change(ada, "first").verdict, Verdict::done);
-  // Only the first of two racing password changes succeeds. The second fails because the first has ended its
-  // session. Sent from the surviving session, it fails too, because it was verified against the old password.
+  // Only the first of two racing password changes succeeds, and it ends the account's other session. The
+  // second change fails in the ended session. It also fails in the surviving session, because it was verified
+  // against the old password.
   EXPECT_EQ(change(second_login, "second").verdict, Verdict::session_ended);
   EXPECT_EQ(change(ada, "second").verdict, Verdict::password_rejected);
   EXPECT_EQ(to_error(change(ada, "third")), wrong_name_or_password())

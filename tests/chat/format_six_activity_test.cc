@@ -10,8 +10,8 @@ namespace {
 
 using testing::User;
 
-// A fixture with limits so low that an @all in its room of four members is deferred, and that one Sweep
-// creates at most two activity items. The state starts in format 5.
+// A fixture with very low limits: an @all in its room of four members is deferred, and each Sweep creates at
+// most two activity items. The state starts in format 5.
 class FormatSixActivity : public testing::TeamFixture {
  protected:
   FormatSixActivity() : TeamFixture({.max_rows_per_command = 6, .max_members_notified_at_once = 3}) {}

@@ -1,5 +1,5 @@
-// Tests the item budget, which limits how many activity items clients' commands change in a second, and the
-// Sweeps that make the changes that exceed it.
+// Tests the item budget, which limits how many activity items the commands of clients may change in a second.
+// Also tests that Sweeps apply the deferred changes.
 #include <string>
 #include <utility>
 

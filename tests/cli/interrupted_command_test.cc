@@ -109,8 +109,8 @@ bool is_fifo_full(const std::filesystem::path& path) {
   return is_full;
 }
 
-// The FIFO is never read, like the input of a stopped pager. A read has no outcome to report, so one signal
-// must terminate the process even while it is blocked on its output.
+// Nothing reads the FIFO, as with a stopped pager. `inbox` changes nothing and so has no outcome to report.
+// One signal must therefore terminate the process, even while it is blocked on its output.
 TEST_F(CliInterruption, SignalTerminatesProcessBlockedOnOutput) {
   Script script;
   script.list_messages = [](grpc::ServerContext&, const v1::ListMessagesRequest&,

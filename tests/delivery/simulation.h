@@ -34,8 +34,9 @@ struct SimulationResult {
 };
 
 [[nodiscard]] SimulationResult simulate_delivery(std::uint64_t seed, PlantedBug bug = PlantedBug::none);
-// Adds a *crowd*: subscriptions at one origin that outnumber the limit on attempts in flight, and all begin
-// to hang at once. The run has no failovers, so the delays of the healthy receivers are checked.
+// Like simulate_delivery(), but with a *crowd*: subscriptions at one origin that outnumber the limit on
+// attempts in flight, and all begin to hang at once. The run has no failovers, because the healthy receivers'
+// delays can be checked only without them.
 [[nodiscard]] SimulationResult simulate_hanging_crowd(std::uint64_t seed, PlantedBug bug = PlantedBug::none);
 
 }  // namespace parley::delivery::testing

@@ -61,8 +61,9 @@ void fuzz_settings_editor(std::string_view bytes) {
   if (!expected || !base::is_utf8(value)) {
     return;
   }
-  // parse_node_settings() returns an empty string for a TOML table. parleyd rejects files with tables, so for
-  // a file with an empty value, this target checks only that the editor does not crash.
+  // parse_node_settings() returns an empty string for a TOML table, so any empty value may be a table.
+  // parleyd rejects files with tables, so in that case this target checks only that the editor does not
+  // crash.
   const bool may_have_table =
       std::ranges::any_of(*expected, [](const auto& setting) { return setting.second.empty(); });
   (*expected)["data"] = value;

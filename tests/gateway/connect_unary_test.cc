@@ -273,10 +273,9 @@ TEST_F(Connect, ClientDisconnectDoesNotCancelWrite) {
   EXPECT_TRUE(wait_until([&] { return api_.node.writes() == before + 1; }));
 }
 
-// The gateway does not read from an HTTP/1.1 connection while it handles a unary call, so only over HTTP/2
-// can it notice a disconnect before it responds to such a call. ChangePassword reads the state before it
-// writes, and the test holds that read, so the write begins only after the gateway has noticed the
-// disconnect.
+// This test needs HTTP/2. Over HTTP/1.1, the gateway does not read from the connection during a unary call,
+// and so cannot notice a disconnect before it responds. ChangePassword reads the state before it writes. The
+// test holds that read, so that the write begins only after the gateway has noticed the disconnect.
 TEST_F(Connect, Http2DisconnectDoesNotCancelWrite) {
   const User alice = api_.create_account("alice");
   const auto before = api_.node.writes();

@@ -258,9 +258,9 @@ TEST_F(FileServing, CallOvertakesReadFileResponses) {
   EXPECT_LT(bytes_ahead_of_a_call(client), kMib / 2);
 }
 
-// Checks that no timeout cuts off a download that is slow but makes progress. The write, response and ping
-// timeouts are therefore shorter than the slow part of each download. A test retries its download, because
-// the download does fail if a busy machine pauses the client for longer than the write timeout.
+// Checks that no timeout cuts off a download that is slow but makes progress. The fixture makes the write,
+// response and ping timeouts shorter than the slow part of each download. A busy machine can pause the client
+// for longer than the write timeout, which does cut off the download, so a failed slow download is retried.
 class SlowDownloads : public FileServing {
  protected:
   static constexpr std::size_t kPieceBytes = 16UL * 1024;

@@ -337,8 +337,8 @@ class Relay {
   std::jthread thread_;
 };
 
-// A node changes its Hello when it gets its cluster id. A peer that kept the earlier Hello would send it
-// neither blobs nor typing notices.
+// A node changes its Hello when it gets its cluster id. A peer that kept the earlier Hello would send that
+// node neither blobs nor typing notices.
 TEST(PeerTransport, HelloThatChangesDuringTheHandshakeIsSentAgain) {
   Peer b(member(2));
   Relay relay(b.transport->port());

@@ -172,11 +172,11 @@ TEST_F(PublicCertificate, SendsAndWritesNothingWhileNothingIsDue) {
   EXPECT_EQ(std::pair(server.requests.size(), cluster.writes().size()), before);
 }
 
-// Checks that an order yields exactly one certificate, whichever of its events (such as a request to the ACME
-// server) meets a fault. Each run uses a new cluster: the first run has the fault at the first event, the
-// second run at the second event, and so on. Before each run, `arm(nodes, is_now)` must install a hook that
-// calls `is_now()` once for each event. When `is_now()` returns true, the hook must inject the fault, for
-// example by killing the leader. Returns the number of events in a run without a fault.
+// Checks that an order yields exactly one certificate, even if a fault occurs at any one event of the order,
+// such as a request to the ACME server. Each run uses a new cluster: the first run has the fault at the first
+// event, the second run at the second event, and so on. Before each run, `arm(nodes, is_now)` must install a
+// hook that calls `is_now()` once for each event. When `is_now()` returns true, the hook must inject the
+// fault, for example by killing the leader. Returns the number of events in a run without a fault.
 int disturb_each_event(bool is_renewal, const std::function<void(AcmeCluster&, std::function<bool()>)>& arm) {
   for (int event = 0;; ++event) {
     SCOPED_TRACE(::testing::Message() << "event " << event << (is_renewal ? " of a renewal" : ""));

@@ -124,8 +124,8 @@ TEST_F(ConcurrentClientTest, ARequestSucceedsWhileTwoHundredOthersHang) {
   for (int i = 0; i < 170; ++i) {
     hanging.push_back(start(client, request_to(never_accepts), stop.get_token()));
   }
-  // These requests hang at the server that will answer the successful request. Their number exceeds the limit
-  // on requests that may be connecting to one server at the same time.
+  // Only 16 requests may be connecting to one server at a time. These 30 hang after they have connected, so
+  // they must not block the next request to `server`.
   for (int i = 0; i < 30; ++i) {
     hanging.push_back(start(client, request_to(server), stop.get_token()));
     accept_tls();

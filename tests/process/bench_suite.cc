@@ -31,8 +31,9 @@ using ::testing::IsEmpty;
 // The timeout of the CLI's calls. It is generous, because the machine may be busy.
 constexpr const char* kTimeout_s = "60";
 // Once the log has grown by this many entries, the benchmark has created its accounts and received an
-// acknowledgement. Each of its 64 clients waits for the acknowledgement of a message before it sends the
-// next. The number is well above 64, because an election can put a message into the log more than once.
+// acknowledgement. Each of its 64 clients waits for an acknowledgement before it sends its next message, so
+// at most 64 messages precede the first acknowledgement. The number is well above 64, because an election can
+// put a message into the log more than once.
 constexpr std::uint64_t kEntriesUntilAck = 300;
 
 // Parses one JSON object that `parley bench` printed.

@@ -59,10 +59,10 @@ class DiskFaultSuite : public ::testing::Test {
     }
     return inbox;
   }
-  // Runs scenario J2. Sends a message while one follower (`other`) is frozen and the log syncs of the second
-  // follower (`victim`) behave as `sync` says. The victim then restarts with a working disk, which gives the
-  // leader its majority, so the message is acknowledged. Finally the victim loses power and the leader is
-  // killed for good. The message must survive.
+  // Runs scenario J2. Sends a message while one follower (`other`) is frozen. On the second follower
+  // (`victim`), log syncs stall or fail, depending on `sync`. The victim then restarts with a working disk.
+  // The leader and the victim now form a majority, so the message is acknowledged. Finally the victim loses
+  // power and the leader is killed for good. The message must survive.
   void run_j2(LogSync sync);
 
   std::vector<NodeFaults> faults_{3};

@@ -47,9 +47,9 @@ Function* next_symbol(const char* name) {
   return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
 }
 
-// Reads the unshifted clock with a direct system call. Looking up the original clock_gettime() with dlsym()
-// could deadlock: dlsym() allocates memory, and a sanitizer's allocator calls clock_gettime() while it holds
-// its own lock, starting with the process's first allocation.
+// Reads the unshifted clock with a direct system call. A sanitizer's allocator calls clock_gettime() while it
+// holds its own lock, even for the process's first allocation. Looking up the original clock_gettime() with
+// dlsym() could then deadlock, because dlsym() allocates memory too.
 int kernel_clock_gettime(clockid_t clock, timespec* time) {
 #ifdef __x86_64__
   long code = SYS_clock_gettime;
@@ -85,8 +85,8 @@ FaultControl* fault_control() {
   return mapped;
 }
 
-// Null until this library's initializers have run. A sanitizer's allocator reads the monotonic clock before
-// that, when it is too early to map a file.
+// Null until this library's initializers have run. A sanitizer's allocator reads the monotonic clock before a
+// file can be mapped, so that clock uses this pointer instead of fault_control().
 const FaultControl* const control_once_loaded = fault_control();
 
 bool is_wall_clock(clockid_t clock) { return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE; }

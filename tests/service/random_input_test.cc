@@ -148,8 +148,8 @@ bool needs_room_or_thread(const service::MethodInfo& method, const Message& requ
          (has("room_id") || has("conversation_id") || has("thread_id"));
 }
 
-// Creates a room with a thread, and an account that is not a member. Returns the fields that make a request
-// of `method` about them valid.
+// Creates a room with a thread, and an account that is not a member. Returns field values for a valid request
+// to `method` that refers to this room, thread or account.
 FieldTexts create_room_with_thread(Api& api, const User& admin, const service::MethodInfo& method,
                                    const std::string& name) {
   FieldTexts texts = {{"name", fmt::format("'{}'", name)},

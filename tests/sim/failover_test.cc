@@ -109,8 +109,9 @@ TEST(Failover, LeaderStaysWhileAllDisksStallTogether) {
   }
 }
 
-// The followers store the write while the leader cannot, but only because the same stall reaches their disks
-// 20 ms later. The leader must not conclude that its disk is the only slow one and step down.
+// All three disks stall, but the followers' disks do so 20 ms after the leader's. The followers can therefore
+// store a write that the leader cannot. The leader must not conclude that only its disk is slow, and must not
+// step down.
 TEST(Failover, LeaderStaysWhenACommonStallHitsItsWriteFirst) {
   const std::vector<DiskStall> stalls = {
       {.node = 0, .duration = Duration(1'000'000)},

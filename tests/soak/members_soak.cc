@@ -35,9 +35,9 @@ class MembersSoak : public ::testing::Test {
                    workload_.acknowledged() - before, workload_.take_longest_gap().count());
   }
 
-  // Node 4 joins through --join, and node 5 is added with `parley cluster add`. Node 5 gets a new address,
-  // because the leader may still be dialing its address from before a removal. At the old address, the leader
-  // would find and add the node before the command does.
+  // Node 4 joins through --join, and node 5 is added with `parley cluster add`. If node 5 was removed
+  // earlier, the leader may still be dialing its old address, and would add the node before the command does.
+  // Node 5 therefore gets a new address.
   void join_both() {
     cluster_.wipe(4);
     cluster_.start(4);

@@ -188,10 +188,10 @@ TEST(LogCrash, J2_any_operation_of_recovery_fails_then_a_restart_then_a_power_fa
   }
 }
 
-// 1. Recovery zeroes a torn tail, but the sync fails, and the process restarts. The page cache now has zeros,
-//    while the disk still has the torn batch.
-// 2. The log continues in the next segment, and then the power fails.
-// If the torn batch reappeared, it would look like damage. So the second recovery must write the zeros again.
+// Recovery zeroes a torn tail, but the sync fails. The page cache now has zeros, while the disk still has the
+// torn batch. The process restarts and recovers again, the log continues in the next segment, and then the
+// power fails. If the torn batch reappeared, it would look like damage. So the second recovery must write the
+// zeros again.
 TEST(LogCrash, J17_zeroed_torn_tail_is_durable_before_next_append) {
   int tails = 0;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {

@@ -242,9 +242,10 @@ TEST(LogDamage, RecoveryDoesNotModifyADamagedLog) {
   EXPECT_EQ(image_of(disk), image);
 }
 
-// A first crash loses the start of a batch, but leaves its later records intact. A second crash keeps only
-// the start of a new batch of the same length, at the same offset. The two parts must not combine into a
-// valid batch, even if the zeros that the first recovery wrote never reached the disk.
+// A first crash loses the start of a batch, but leaves its later records intact. Recovery overwrites those
+// records with zeros. The log then writes a new batch of the same length at the same offset, and a second
+// crash keeps only its start. The new start and the old records must not combine into a valid batch, even if
+// the zeros never reached the disk.
 TEST(LogDamage, J17_parts_of_two_torn_batches_never_form_a_valid_batch) {
   const SampleLog sample = make_sample_log();
   const auto three = [](char letter) {

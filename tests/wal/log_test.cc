@@ -159,10 +159,9 @@ TEST_F(LogOnDisk, ReadsAreConsistentDuringConcurrentWrites) {
   });
   std::uint64_t term = 1;
   std::uint64_t last = 0;
-  // The reader starts each read 20 entries before the end of the log, and stops only after 10 non-empty
-  // reads. The last round must therefore come well after the last compaction. Otherwise every read after the
-  // last round would start at a compacted entry and be empty, and a reader thread that starts late would
-  // never finish.
+  // Every 50th round compacts all but the last 10 entries. The reader starts each read 20 entries before the
+  // end of the log, so its reads are empty just after a compaction. The loop must not end at such a point,
+  // because the reader stops only after 10 non-empty reads, and might then never finish.
   for (int round = 0; round < 620; ++round) {
     if (round % 7 == 6) {
       ++term;

@@ -175,8 +175,8 @@ export class FakeTeam {
     return { items, nextPageToken: end < all.length ? String(end) : '' };
   }
 
-  // Marks as read the items in `messageIds`, except those of threads, and at most two of the items up to
-  // `upTo`. With this low limit, a test needs only a few items to make the app repeat the call.
+  // Marks the items in `messageIds` as read, except those of threads. Also marks at most two of the items up
+  // to `upTo`. With this low limit, a test needs only a few items to make the app repeat the call.
   markActivityRead(me: Account, { messageIds, upTo }: api.MarkActivityReadRequest) {
     const unread = this.of(me).items.filter((item) => item.unread);
     const older = unread.filter(({ orderId }) => orderId <= upTo);

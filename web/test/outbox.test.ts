@@ -558,9 +558,9 @@ test('a refused attempt does not requeue an entry that another tab is sending wi
     mayTry.value = false;
     return refusal(Code.Unavailable, 'NO_LEADER');
   };
-  // This tab's outbox updates the stored entry three times to record that it is sending the entry: twice
-  // before the refusal, and once after. Its fourth update tries to put the entry back in the queue. The other
-  // tab changes the request id just before that update.
+  // The other tab changes the request id just before this tab's fourth update of the stored entry, which tries to
+  // put the entry back in the queue. The first three updates record that this tab is sending the entry. Two of
+  // them come before the refusal, and one after it.
   const outbox = await sendWithOtherTab(4, (entry) => ({ ...entry, requestId }), mayTry);
   await until(() => outbox.entries.value[0]?.requestId === requestId);
   expect(outbox.entries.value[0]!.state).toBe('sending');

@@ -18,8 +18,8 @@
 
 namespace parley::backup_repository {
 
-// A crash during put() can leave a file whose name is the object's name, this text and six random characters.
-// list() reports such files, so that garbage collection can delete those of data objects.
+// A crash during put() can leave an unfinished file named OBJECT.part-XXXXXX, with six random characters.
+// list() reports such files, so that garbage collection can delete the unfinished files of data objects.
 inline constexpr std::string_view kUnfinishedFileMark = ".part-";
 
 // Returns the size and the free space of the disk that holds `folder`, or nullopt if they are unknown.

@@ -3,9 +3,9 @@
 //
 // - It does not add the header x-amz-content-sha256, which S3 requires.
 // - It signs the path and the query exactly as they appear in the URL, whereas the server signs their
-//   canonical form. The URL must therefore be canonical already: parameters in alphabetical order, each with
-//   an equals sign, and percent-encoding in upper case for exactly those bytes that are not letters, digits,
-//   one of "-._~" or a slash in the path.
+//   canonical form. The URL must therefore be canonical already. Its parameters must be in alphabetical
+//   order, each with an equals sign. Letters, digits, "-._~" and the slashes in the path must not be encoded.
+//   All other bytes must be percent-encoded in upper case.
 #include "backup_repository/store/s3_store.h"
 
 #include <fmt/format.h>

@@ -8,8 +8,8 @@
 namespace parley::base {
 
 // Returns the signals in `wanted`, except those that are set to be ignored, for example by nohup or a shell.
-// Such a signal stays ignored only if it is not blocked: Linux queues a blocked signal even if it is ignored,
-// and sigtimedwait() or a signalfd would then return it.
+// Callers block the returned signals, and an ignored signal must not be blocked. Linux queues a blocked
+// signal even if it is ignored, and sigtimedwait() or a signalfd would then return it.
 [[nodiscard]] inline sigset_t without_ignored_signals(std::initializer_list<int> wanted) {
   sigset_t set;
   ::sigemptyset(&set);

@@ -1,5 +1,5 @@
-// TemporaryFolder owns a new folder with a unique name, which only its owner may enter. The destructor
-// deletes the folder with its contents. Not thread-safe.
+// TemporaryFolder creates a folder with a unique name. Only the process's user may enter the folder. The
+// destructor deletes the folder with its contents. Not thread-safe.
 #pragma once
 
 #include <expected>

@@ -1,5 +1,6 @@
-// Where a URL starts and ends in a message's text. The search for mentions skips URLs, and the escaping of
-// webhook text relies on that, so both use these rules. web/src/ui/text/references.ts has the web app's copy.
+// Where a URL starts and ends in a message's text. The search for mentions skips URLs, so the code that
+// escapes mentions in webhook text skips URLs too. Both must therefore use these rules.
+// web/src/ui/text/references.ts has the web app's copy.
 #pragma once
 
 #include <algorithm>

@@ -33,9 +33,9 @@ struct Addressees {
 [[nodiscard]] Addressees addressees_of(Store& store, const MessageRow& message,
                                        const MessageDetailRow& details);
 
-// Looks up which members of the room the mentions in `found` refer to. `found` holds the names that the node
-// which proposed the command parsed from the text. `position` is the position of the send or edit, and
-// `before` holds the message's addressees before that command.
+// Looks up which members of the room the mentions in `found` refer to. The proposing node has parsed the
+// names in `found` from the message's text. `position` is the position of the send or edit, and `before`
+// holds the message's addressees before that command.
 [[nodiscard]] StoredMentions resolve_mentions(Store& store, const Addressees& before, const Mentions& found,
                                               Position position);
 // Finds the mentions in the body of a SendMessage command that has no `mentions` field, and resolves them to

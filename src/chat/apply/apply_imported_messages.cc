@@ -95,8 +95,8 @@ CommandResult CommandExecutor::apply(const ImportMessage& command) {
   if (details && !details->files.empty()) {
     const std::string names = attach_files(details->files, command.conversation);
     row.body = row.body.empty() ? names : row.body;
-    // The message has a caption unless its original text is the list of the files' names. In a Parley export,
-    // a message that was sent without text already has that list as its original text.
+    // The message has a caption unless its text before any edits is the list of the files' names. A Parley
+    // export stores that list as the text of a message that was sent without text.
     if ((details->earlier_texts.empty() ? row.body : details->earlier_texts.front().body) != names) {
       store_.details.insert_caption(id);
     }

@@ -120,7 +120,8 @@ CommandResult CommandExecutor::apply(const ChangeMembers& command) {
   } else if (command.change == MemberChange::remove) {
     remove_members(room->id, accounts);
     // The audit log records changes to a bot's rooms, so that an admin can find out why a hook has stopped
-    // posting. A position can have only one entry, which names the first bot if several are removed at once.
+    // posting. A command can add only one audit entry, so if it removes several bots, the entry names the
+    // first.
     const auto bot = std::ranges::find_if(accounts, [&](AccountId member) { return store_.is_bot(member); });
     if (bot != accounts.end()) {
       append_bot_audit_entry(AuditAction::removed_bot_from_room, membership->account, *bot, room->id.value());

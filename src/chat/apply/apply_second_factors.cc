@@ -38,8 +38,8 @@ CommandResult CommandExecutor::apply(const AddSecondFactor& command) {
                                           [](const StoredFactor& row) { return row.factor.credential_id; });
   const auto same_kind_count = std::ranges::count(factors, command.factor.kind,
                                                   [](const StoredFactor& row) { return row.factor.kind; });
-  // A first factor must come with recovery codes. The command has none if the account still had another
-  // factor when the enrollment began. The user must then start again.
+  // A first factor must come with recovery codes. The command has none if the account had another factor
+  // when the enrollment began. If that factor has since been removed, the user must start again.
   if (factors.empty() && command.recovery_hashes.empty()) {
     return refuse(Verdict::login_expired);
   }

@@ -181,9 +181,9 @@ bool CommandExecutor::clear_conversations(AccountDeletion& deletion, std::size_t
   return false;
 }
 
-// Erases the messages that the deleted account received, and the messages that it sent and the other account
-// has deleted. If neither account exists any more, erases all messages and the conversation itself. Returns
-// false if the budget ran out first.
+// Erases the messages that the deleted account received. Also erases the messages that it sent, if the
+// recipient has deleted them. If neither account exists any more, erases all messages and the conversation
+// itself. Returns false if the budget ran out first.
 bool CommandExecutor::clear_conversation(AccountId deleted_account, const DirectConversationRow& member,
                                          std::size_t& budget) {
   const AccountPair pair = pair_of(deleted_account, member.peer);

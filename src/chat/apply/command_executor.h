@@ -374,8 +374,8 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const ImportMembers& command);
   [[nodiscard]] CommandResult apply(const UnlockAfterImport& command);
   [[nodiscard]] Verdict create_imported_account(const ImportAccount& command);
-  // Returns the conversation for a new import key. If a conversation has the same name or accounts, returns
-  // that conversation, or `import_conflict` if can_be_taken_over() rejects it. Otherwise creates one.
+  // Returns the conversation for a new import key: an existing one with the command's room name or accounts,
+  // or else a new one. Fails with `import_conflict` if can_be_taken_over() rejects the existing conversation.
   [[nodiscard]] std::expected<ConversationId, Verdict> create_or_take_over(const LockForImport& command);
 
   // Importing messages (chat/apply/apply_imported_messages.cc).

@@ -171,8 +171,8 @@ bool notify_deferred_followers(Store& store, const FormatLimits& limits, Deferre
   return rows.size() < limit;
 }
 
-// Applies a deferred change to the next batch of the members that the message mentions or quotes, and appends
-// the affected members to `changed`. Returns whether all of those members have been handled.
+// Applies a deferred change to the next batch of addressees (the members that the message mentions or
+// quotes), and appends the affected members to `changed`. Returns true once no addressees remain.
 bool update_deferred_addressees(Store& store, const FormatLimits& limits, DeferredChange& change,
                                 std::size_t& budget, std::vector<AccountId>& changed) {
   const auto message = store.messages.find(change.message);

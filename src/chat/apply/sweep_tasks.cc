@@ -90,8 +90,8 @@ bool CommandExecutor::advance_task(Task& task, std::size_t& budget) {
     case TaskKind::expire_messages:
       return advance_erasure(task, budget);
     case TaskKind::reserve_for_deferred_changes:
-      // Not reached. This task is only a marker that reserves the next Sweep for deferred changes, and that
-      // Sweep removes the marker instead of running any task.
+      // Not reached. This task is only a marker, which reserves the next Sweep for deferred changes. The
+      // reserved Sweep removes the marker and runs no task.
       return true;
   }
   throw_damaged("a stored task has an unknown kind");
@@ -146,8 +146,8 @@ bool CommandExecutor::delete_files(Task& task, std::size_t& budget) {
   }
 }
 
-// Queues the tasks that follow the disabling or deletion of an account, such as finding new room owners, for
-// the accounts that were disabled or deleted before state format 4 introduced those tasks.
+// From state format 4 on, disabling or deleting an account queues tasks, such as finding new room owners.
+// This function queues those tasks for the accounts that were disabled or deleted in an earlier format.
 bool CommandExecutor::review_accounts(Task& task, std::size_t& budget) {
   for (; budget >= kRowsPerAccountCheck; budget -= kRowsPerAccountCheck) {
     const auto account = store_.accounts.next_id(AccountId(task.cursor));

@@ -27,9 +27,9 @@ struct Sweep {
   bool operator==(const Sweep&) const = default;
 };
 
-// Advances cluster time. The leader proposes a Tick when something is due to expire. While anything is
-// waiting to expire, the leader also proposes a Tick if the log's cluster time has fallen far behind the
-// leader's.
+// Advances cluster time. The leader proposes a Tick when something, such as a session, is due to expire.
+// If something will expire later, the leader also proposes a Tick after a long time without entries.
+// Otherwise a new leader would lose that time, which is not in the log.
 struct Tick {
   static constexpr std::uint32_t kNumber = 10;
   static constexpr StateFormat kSinceFormat = StateFormat::first;

@@ -9,8 +9,8 @@
 // - Fields gives each data member its field number in command.proto (chat/commands/field_list.h). Some
 //   messages and fields keep an older name there.
 // - validate() is optional. It adds to the checks that apply to every field of a given type.
-// - required_format() is optional. If the format depends on the values of the fields, this function replaces
-//   the default, which is the newer of kSinceFormat and the format that the command's Origin requires.
+// - required_format() is optional. It returns the state format that the command needs, if that depends on the
+//   fields' values. The default is the newer of kSinceFormat and the format that the Origin field requires.
 #pragma once
 
 #include <cstdint>

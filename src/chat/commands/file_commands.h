@@ -31,9 +31,9 @@ struct CreateFile {
   bool operator==(const CreateFile&) const = default;
 };
 
-// Records the hash of a chunk. It is proposed twice for each chunk (rule 20): before the bytes are written to
-// any disk, and again with `is_stored` once a majority of the voters has them, or the file store if it is in
-// use (rule 24). The command is idempotent, so it needs no request key.
+// Records the hash of a chunk. The command is proposed twice for each chunk (rule 20): before the bytes are
+// written to any disk, and again with `is_stored` once they are on a majority of the voters or, if the file
+// store is in use, in that store (rule 24). The command is idempotent, so it needs no request key.
 struct NoteChunk {
   static constexpr std::uint32_t kNumber = 29;
   static constexpr StateFormat kSinceFormat = StateFormat::files;

@@ -182,8 +182,8 @@ struct ImportMessage {
   // messages of that source conversation are stored under this id. It differs from `conversation` if later
   // messages go into a separate read-only room.
   ConversationId scope;
-  // If not empty, the message with this key must have been imported. That keeps the messages in order if a
-  // change of leader drops or reorders commands.
+  // If not empty, the command is refused unless the message with this key has been imported. That keeps the
+  // messages in order if a change of leader drops or reorders commands.
   std::string previous_key;
   ConversationId conversation;             // The conversation that receives the message.
   AccountId sender;                        // The author, who need not be a member of the room.

@@ -89,8 +89,8 @@ struct CanonicalEncoding {
       add(c.rooms);
     }
   }
-  // Omits the hook's secret, so that a sender can repeat a post with its idempotency key after an admin has
-  // rotated the hook's token.
+  // Omits `secret`, the hash of the hook's token, so that a sender can repeat a post with its idempotency key
+  // after an admin has rotated the token.
   void add(const PostHookMessage& c) {
     add(c.hook);
     add(c.key);

@@ -60,9 +60,9 @@ struct SetSsoProvider {
   bool operator==(const SetSsoProvider&) const = default;
 };
 
-// Opens a session for an identity whose ID token the service has verified. If `link` is a password reset
-// link, the command links the identity to that link's account. Otherwise, if the identity has no account, the
-// command creates one, provided that the rules for registration allow that.
+// Opens a session for an identity whose ID token the service has verified. If the field `link` identifies a
+// password reset, the command links the identity to the account that is being reset. Otherwise, if the
+// identity has no account, the command creates one, provided that the rules for registration allow that.
 struct LogInWithSso {
   static constexpr std::uint32_t kNumber = 76;
   static constexpr StateFormat kSinceFormat = StateFormat::ninth;

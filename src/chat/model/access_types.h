@@ -42,8 +42,8 @@ struct AccountRef {
 
 // The position of the entry that created the link.
 using LinkId = base::StrongId<struct LinkIdTag>;
-// The hash of the secret code in an invitation or password reset link. The code itself is never stored. A
-// hook's secret has this type too (see Hook).
+// The hash of the secret code in an invitation or password reset link. The code itself is never stored.
+// Hook::secret also uses this type, for the hash of a token or for a random salt.
 struct LinkHash {
   std::array<std::uint8_t, 32> bytes{};
   bool operator==(const LinkHash&) const = default;

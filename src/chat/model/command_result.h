@@ -12,9 +12,9 @@
 
 namespace parley::chat {
 
-// Says whether a command succeeded and, if it did not, why it was refused. A refused command changes no data
-// of the chat, although it may leave a stored result. The exceptions are logins, which can record a wrong
-// password, a wrong code or a login ticket. to_error() converts a refusal to an API error. The numbers are
+// Says whether a command succeeded and, if it did not, why it was refused. A refused command may leave a
+// stored result. It changes no data of the chat, except that a refused login can record a wrong password, a
+// wrong code or a login ticket. to_error() converts a refusal to an API error. This enum's numeric values are
 // stored in the state and sent between nodes.
 //
 // If a verdict leaves no stored result, a retry with the same request id is decided anew.

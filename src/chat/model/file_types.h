@@ -45,7 +45,7 @@ using ChunkNumber = base::StrongId<struct ChunkNumberTag, std::uint32_t>;
 }
 
 // The size limits for one file, for all files of an account, and for all files of the cluster. The defaults
-// apply until an admin sets other limits. They are part of the state format, and must not change.
+// apply until an admin sets other limits. The defaults are part of the state format, and must not change.
 struct FileLimits {
   std::uint64_t file_bytes = 25'000'000;
   std::uint64_t account_bytes = 5'000'000'000;

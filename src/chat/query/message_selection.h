@@ -24,8 +24,9 @@ class MessageSelection {
   // of the result are reliable: the result may end there even if more messages are selected.
   [[nodiscard]] LaneMerge merge(bool newest_first, MessageId from, std::size_t limit) const;
   // Returns the last selected message that was sent before `unix_ms`, or none. The binary search assumes that
-  // send times rise with ids. If a leader's clock was set back, the send times can cross `unix_ms` more than
-  // once, and the result is the message before any one of those crossings.
+  // send times rise with ids. If a leader's clock was set back, the send times can reach `unix_ms`, fall
+  // below it, and reach it again. The search may then return the last message before either of those two
+  // points.
   [[nodiscard]] MessageId last_sent_before(std::int64_t unix_ms) const;
   // Returns the newest kMaxJoinsPerPage join notices strictly between the two positions, except those in a
   // hidden past. The result is empty unless the selection is a room's history.

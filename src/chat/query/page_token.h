@@ -1,8 +1,8 @@
 // Page tokens, with which a client requests the next page of a list. Private to src/chat.
 //
-// A token consists of a cursor, which says where the next page starts, and a keyed hash of the cursor, the
-// cluster id and a scope that the caller chooses. A token is valid only for the same scope in the same
-// cluster. The scope usually names the query. Tokens are encoded as base64url without padding.
+// A token consists of a cursor and a keyed hash. The cursor says where the next page starts. The hash covers
+// the cursor, the cluster id and a scope that the caller chooses, so a token is valid only for the same scope
+// in the same cluster. The scope usually names the query. Tokens are encoded as base64url without padding.
 #pragma once
 
 #include <optional>

@@ -61,8 +61,8 @@ class PushCheck {
  private:
   enum class Status : std::uint8_t { not_due, read, unread };
 
-  // Examines the messages at the start of the notice's range of positions. kMaxMessagesRead keeps the read
-  // snapshot short. The messages of other conversations in that range count towards it too.
+  // Examines the messages at the start of the notice's range of positions. To keep the read snapshot short,
+  // it reads at most kMaxMessagesRead messages, including those of other conversations in that range.
   void examine_oldest_messages(const Notice& notice) {
     constexpr std::size_t kMaxMessagesRead = 500;
     const auto sends =

@@ -28,8 +28,8 @@ SharedEvent make_sent_event(Store& store, const MessageRow& row) {
   return std::make_shared<const Event>(std::move(event));
 }
 
-// Returns an id such that the conversation has only imported messages up to that id. Returns none if no
-// import has written to the conversation.
+// Returns an id up to which all of the conversation's messages are imported ones. Returns none if no import
+// has written to the conversation.
 MessageId end_of_imported_history(Store& store, ConversationId conversation) {
   const ImportLockRow lock = store.imports.find_lock(conversation).value_or(ImportLockRow());
   return MessageId((lock.is_locked ? store.state_row.applied : lock.version).value());

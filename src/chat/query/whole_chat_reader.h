@@ -1,10 +1,10 @@
 // WholeChatReader returns all accounts, conversations and messages of a state, for the export of the whole
-// chat. Unlike Reader, it checks no access rights. It returns no credentials, no direct messages that neither
-// account can see, and no content of retracted messages or deleted files. It does return a file that is
-// waiting to be deleted by a task.
+// chat. It supports every state format. Unlike Reader, it checks no access rights. It leaves out credentials,
+// direct messages that neither their sender nor their recipient can see, and the content of retracted
+// messages and deleted files. It does return a file that is waiting to be deleted by a task.
 //
-// The reader holds one read snapshot for its whole lifetime, so give it a copy of the state and not the file
-// of a running node. It supports every state format. Only one thread may use a reader at a time.
+// The reader holds one read snapshot for its whole lifetime, which would keep a running node from emptying
+// SQLite's WAL. So give the reader a copy of the state. Only one thread may use a reader at a time.
 #pragma once
 
 #include <memory>

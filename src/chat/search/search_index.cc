@@ -34,9 +34,10 @@ constexpr std::size_t kBytesPerStep = 512UL * 1024;
 // entry is unchanged is slow (one query per term), so each byte of such an entry counts this many times.
 constexpr std::size_t kUnchangedEntryWeight = 32;
 constexpr std::size_t kRowsPerClear = 1'000;
-// Limits the work for one page of search results. The page ends after this many candidates (messages that the
-// index returns) from the query over the caller's conversations, FtsQueries::exact. Hits and messages that
-// the caller may not see count towards the limit. Visible messages with the wrong date or text do not.
+// Limits the work for one page of search results. The page ends after this many candidates from
+// FtsQueries::exact, the query over the caller's conversations. A candidate is a message that the index
+// returns. The limit counts hits and messages that the caller may not see, but not visible messages with the
+// wrong date or text.
 constexpr std::size_t kMaxExactCandidates = 5'000;
 // The same limit for the query over all conversations (FtsQueries::unscoped), which a search tries first.
 constexpr std::size_t kMaxUnscopedCandidates = 300;
@@ -165,10 +166,10 @@ base::Result<Tags> conversation_tags(Store& store, AccountId caller, const std::
 // The two FTS5 queries for one search.
 struct FtsQueries {
   FtsQuery exact;  // Includes the filter for the conversations to search.
-  // The same query without the filter for the caller's conversations. It is faster, because each conversation
-  // in that filter slows down the search, but it also matches messages that the caller cannot see. It is
-  // tried first, and suffices if there are few matches or the caller can see most of them. Nullopt if only
-  // `exact` can be used.
+  // The same query without the filter for the caller's conversations. Each conversation in that filter costs
+  // time, so this query is faster, and a search tries it first. It also matches messages that the caller
+  // cannot see, so it suffices only if there are few matches or the caller can see most of them. Nullopt if
+  // only `exact` can be used.
   std::optional<FtsQuery> unscoped;
 };
 
@@ -296,9 +297,9 @@ class SearchIndex::IndexFile {
       progress_.events < end ? apply_events(store) : index_messages(store);
     }
     // The index can be ahead of the state, for example while the node reapplies entries that state.db lost in
-    // a power failure. Postpone removing a deleted account's messages until the state has caught up. The
-    // removal runs once per account, and keeps readable messages. In an older state the account may not be
-    // deleted yet, so its messages would stay indexed.
+    // a power failure. An account that the index knows as deleted may then still exist in the state.
+    // clear_deleted_account() checks each message only once, and leaves it in the index if it is still
+    // readable in the state. So wait until the state has caught up.
     const bool may_clear = progress_.events == end;
     if (may_clear) {
       clear_deleted_account(store);
@@ -609,10 +610,10 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
     }
     return text && matcher.matches(text->words);
   };
-  // Adds to `hits` the candidates of an FTS5 query that the caller may see and whose text matches, newest
-  // first. Lowers `below`, the exclusive upper bound on message ids, as it goes, so that the next query or
-  // page continues from there. Returns true if it stopped early, because the page is full, it has used up
-  // `max_rows` candidates, or the deadline has passed.
+  // Runs an FTS5 query, and adds each candidate to `hits` if the caller may see it and its text matches,
+  // newest first. Lowers `below`, the exclusive upper bound on message ids, so that the next query or page
+  // continues from there. Returns true if the search stopped early: at a full page, after `max_rows`
+  // candidates, or at the deadline.
   const auto collect_hits = [&](const FtsQuery& fts_query, std::size_t max_rows) {
     bool has_more = false;
     // Records that the search has covered all ids from `id` upwards, and returns whether time remains. Only

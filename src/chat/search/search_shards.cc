@@ -38,8 +38,8 @@ constexpr const char* kChangesDefinition = " (id INTEGER PRIMARY KEY, terms TEXT
 // A shard has no fast way to list the terms of one message, but can test whether the message has a given
 // term. with_shard_tags() therefore adds two tags to every message:
 // - kEveryEntryTag. Testing for this tag shows whether the shard contains the message at all.
-// - The number of distinct terms, such as "_n12". Without this tag, replace() would miss an edit that only
-//   removes terms, because the message already has all of the remaining terms.
+// - The number of distinct terms, such as "_n12". replace() may skip a message that already has all of its
+//   new terms in the shard. Without this tag, replace() would miss an edit that only removes terms.
 constexpr const char* kEveryEntryTag = "_a";
 
 using TermSet = boost::unordered_flat_set<std::string_view, std::hash<std::string_view>>;
@@ -199,8 +199,8 @@ struct SearchShards::Shard {
     return hashes;
   }
 
-  // Calls `take` with the current entry of each message that is not erased, in id order. Replaced entries are
-  // loaded one at a time, because edits can make their total size arbitrarily large.
+  // Calls `take` with the current entry of each message that is not erased, in id order. The entries of
+  // edited messages are loaded one at a time, because edits can make their total size arbitrarily large.
   void for_each_entry(const std::function<void(const SearchEntry&)>& take) {
     const std::vector<SearchEntry> unchanged = unchanged_entries();
     auto next = unchanged.begin();
@@ -321,8 +321,8 @@ void SearchShards::append(const SearchEntry& entry) { append_to(shard_of(entry.i
 bool SearchShards::replace(const SearchEntry& entry) {
   Shard* const shard = shard_of(entry.id);
   const SearchEntry tagged = with_shard_tags(entry);
-  // Skip the write if the message's terms are unchanged. has_all_terms() can show that only if the shard is
-  // not dirty, because a dirty shard may also hold terms from earlier versions of the message.
+  // Skip the write if the message's terms are unchanged. In a dirty shard, has_all_terms() cannot prove that
+  // they are, because the shard may also hold terms from earlier versions of the message.
   if (shard == nullptr || (!shard->row.is_dirty && shard->has_all_terms(tagged)) ||
       !shard->record_change(tagged.id, tagged.terms)) {
     return false;
@@ -365,9 +365,9 @@ void SearchShards::for_each_match(const FtsQuery& query, MessageId above, Messag
     if (shard.may_match(query) && !shard.for_each_match(query, above, below, take)) {
       return;
     }
-    // `between_shards` can end the page of results, and the page token then shows where the search stopped.
-    // So call it even if the filter ruled this shard out. Otherwise the token would reveal which shards hold
-    // a word, even if the word occurs only in messages that the user cannot see.
+    // Call `between_shards` even if the filter ruled this shard out. The callback can end the page of
+    // results, and the page token shows where. If pages ended only after shards that passed the filter, the
+    // token would reveal which shards hold a word, even a word in messages that the user cannot see.
     const bool is_oldest = it->first <= above || std::next(it) == shards_.rend();
     if (is_oldest || (between_shards && !between_shards(it->first))) {
       return;

@@ -11,8 +11,9 @@
 namespace parley::chat {
 namespace {
 
-// A word of at most this many bytes, such as "the" or "会", is *short*. pair_term() hashes this many bytes
-// of a search prefix, so the value must not exceed kMinPrefixBytes in search_query.cc.
+// A word of at most this many bytes, such as "the" or "会", is *short*. Of a pair's second word, which can be
+// a search prefix, pair_term() hashes only this many bytes. So this must not exceed kMinPrefixBytes in
+// search_query.cc.
 constexpr std::size_t kShortWordBytes = 3;
 // The number of possible hash values for two adjacent words. The index stores these hashes to find phrases
 // (see pair_term()). Few values keep the index small: more messages then share each value, and FTS5 stores

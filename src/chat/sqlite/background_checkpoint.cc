@@ -17,9 +17,9 @@
 namespace parley::chat {
 namespace {
 
-// Writes the file's dirty pages to the disk in small parts, and returns an errno or zero. A checkpoint begins
-// by syncing SQLite's whole WAL at once, which would otherwise stall the Raft log on the same disk. The
-// caller must treat an error as a failed sync.
+// Writes the file's dirty pages to the disk in small parts, and returns an errno or zero. Call this on
+// SQLite's WAL before a checkpoint. Otherwise the checkpoint would flush that whole file in one sync, and
+// stall the Raft log on the same disk. The caller must treat an error as a failed sync.
 int flush_in_parts(const std::string& path) {
   const base::FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   struct ::stat file_info{};

@@ -296,8 +296,9 @@ struct ChecksumVfs::State::Callbacks {
     return code;
   }
 
-  // Overwrites pages of the database with their cleared versions. This needs no transaction, because any
-  // mixture of the two versions holds the same rows. The new checksums are saved first (see verify_page()).
+  // Overwrites pages of the database with copies whose unallocated space is zeroed. This needs no
+  // transaction, because any mixture of old and new pages holds the same rows. The new checksums are saved
+  // first (see verify_page()).
   static int write_cleared_pages(sqlite3_file* file, const std::map<std::size_t, std::string>& pages) {
     const OpenFile& open = open_file(file);
     for (const auto& [page, bytes] : pages) {
@@ -456,8 +457,8 @@ void ChecksumVfs::State::load(const std::string& path, DatabaseChecksums& databa
     }
   }
   if (file ? file->size_bytes() > 0 : VfsFile::exists(*real, path + std::string(kChecksumFileSuffix))) {
-    // The stored checksums are outdated or cannot be read, so empty the checksum file. An error can be
-    // ignored, because try_to_save() then empties the file before it writes a new header.
+    // The stored checksums are outdated or cannot be read, so empty the checksum file. If that fails, the
+    // next try_to_save() empties the file before it writes a new header, so the error can be ignored.
     [[maybe_unused]] const int code = discard_checksums(path, database);
   }
 }

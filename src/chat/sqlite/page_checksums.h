@@ -23,12 +23,13 @@ class PageChecksums {
   // returns true.
   [[nodiscard]] bool verify(std::size_t page, std::string_view bytes);
   void invalidate(std::size_t first, std::size_t count);
-  // Whether the checksum of `bytes` equals that of any page of this file. ChecksumVfs uses this to recognize
-  // a database page that another process has copied from SQLite's WAL, and that is therefore not damaged.
+  // Whether `bytes` match any recorded checksum. ChecksumVfs calls this on the checksums of SQLite's WAL when
+  // a database page fails verification. A match means that the page is not damaged: another process has
+  // copied it from the WAL.
   [[nodiscard]] bool matches_any_page(std::string_view bytes);
 
-  // Replaces all checksums with those in `blocks`, which holds the latest version of every block from
-  // take_dirty_blocks() at its `offset_bytes`. The checksums in a damaged block become unknown.
+  // Replaces all checksums with those in `blocks`. That argument must be the result of writing each block
+  // from take_dirty_blocks() at its `offset_bytes`. The checksums in a damaged block become unknown.
   void load(std::string_view blocks);
   struct Block {
     std::size_t offset_bytes = 0;

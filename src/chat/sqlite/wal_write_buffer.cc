@@ -27,8 +27,8 @@ int WalWriteBuffer::write(sqlite3_file& file, std::size_t at, std::string_view b
   }
   const bool is_frame_header = bytes.size() == kFrameHeaderBytes;
   if (bytes_.empty()) {
-    // Only a frame header may start the buffer. The page of a commit's last frame must be written directly,
-    // because no later write of that commit would flush it.
+    // Only a frame header may start the buffer. The header of a commit's last frame flushes the buffer. That
+    // frame's page must then be written directly, because no later write of the commit would flush it.
     if (!is_frame_header) {
       return write_to_file(file, at, bytes);
     }

@@ -1,6 +1,5 @@
-// Writes a file from the page cache to the disk in small parts. The Raft log is on the same disk as the
-// state, and its syncs would wait behind one large write. This does not replace a sync. Private to src/chat.
-// Thread-safe.
+// Writes a file from the page cache to the disk in small parts, because one large write would delay the syncs
+// of the Raft log on the same disk. The caller must still sync the file. Private to src/chat. Thread-safe.
 #pragma once
 
 #include <fcntl.h>

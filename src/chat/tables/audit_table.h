@@ -22,9 +22,10 @@ class AuditTable {
   [[nodiscard]] std::vector<AuditEntry> before(Position position, bool admins_only, std::size_t limit);
   // Returns the accounts to which `action` was done at a position in (after, until].
   [[nodiscard]] std::vector<AccountId> subjects_between(AuditAction action, Position after, Position until);
-  // Clears the address and the device in the account's entries among the `limit` entries after `after`. An
-  // entry is the account's if the account is its actor, or is the subject of an entry without an actor, such
-  // as a failed login. Returns the last position examined, or none at the end of the audit log.
+  // Examines the `limit` entries that follow position `after`, and clears the address and the device in the
+  // account's entries. An entry is the account's if the account is its actor, or is the subject of an entry
+  // without an actor, such as a failed login. Returns the last position examined, or none at the end of the
+  // audit log.
   [[nodiscard]] Position erase_origins(AccountId account, Position after, std::size_t limit);
 
  private:

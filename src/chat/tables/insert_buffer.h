@@ -77,8 +77,8 @@ class InsertBuffer {
     return hint;
   }
 
-  // With OR FAIL, SQLite needs no statement journal to undo a partly executed INSERT. That is safe because
-  // any error rolls back the whole transaction.
+  // With OR FAIL, SQLite does not undo a partly executed INSERT, and so needs no statement journal. That is
+  // safe because any error rolls back the whole transaction.
   [[nodiscard]] static std::string insert_sql(std::string_view name, std::size_t rows) {
     std::string row = "(?";
     for (std::size_t i = 1; i < std::tuple_size_v<decltype(std::declval<Row>().columns())>; ++i) {

@@ -53,8 +53,8 @@ class MessageTable {
   void flush_pending_rows() { pending_.flush(); }
   [[nodiscard]] std::uint64_t pending_rows_hash() const { return pending_.hash(); }
   void clear_cache() { pending_.discard(); }
-  // Makes last_below() and highest_lane() cache their results. The caller must then apply all changes to
-  // lane_cache(), which is null until this call. Only for a connection that changes no rows.
+  // Makes last_below() and highest_lane() cache their results in lane_cache(), which is null until this call.
+  // The caller must then pass every LaneChange to that cache. Only for a connection that changes no rows.
   void enable_lane_cache() { lane_cache_.emplace(); }
   [[nodiscard]] LaneCache* lane_cache() { return lane_cache_ ? &*lane_cache_ : nullptr; }
 

@@ -1,5 +1,5 @@
-// RoomJoinTable stores the join notices of rooms, and the pending joins that a task will apply for new
-// accounts. The tables exist from state format 5 on. Private to chat, and used only on the thread that owns
+// RoomJoinTable stores the join notices of rooms, and the pending joins of new accounts, which a task carries
+// out later. The tables exist from state format 5 on. Private to chat, and used only on the thread that owns
 // the Store.
 #pragma once
 

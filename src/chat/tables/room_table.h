@@ -1,8 +1,8 @@
 // RoomTable holds the rooms and their memberships.
 //
-// The main tables exist from state format 2 on, the one for additions from format 4 on, and those for default
-// rooms, groups and former names from format 5 on. Private to chat, and used only on the thread that owns the
-// Store.
+// The main tables exist from state format 2 on. Format 4 adds the table that records who added an account to
+// a room. Format 5 adds the tables for default rooms, groups and former names. Private to chat, and used only
+// on the thread that owns the Store.
 #pragma once
 
 #include <memory>

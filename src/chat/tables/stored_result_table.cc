@@ -274,8 +274,9 @@ StoredResultTable::WrittenBounds& StoredResultTable::written_bounds() {
   return *written_bounds_;
 }
 
-// Returns the request's stored result, if any. A new id usually needs no query: a Bloom filter rules out the
-// recent ids, and the new id is higher than all older ids in SQLite, because ids begin with a timestamp.
+// Returns the request's stored result, if any. A new id usually needs no query: a Bloom filter shows that it
+// differs from all recently stored ids, and it is higher than all ids that were stored before those, because
+// ids begin with a timestamp.
 std::optional<StoredResult> StoredResultTable::find(const base::RequestId& id, ResultOwner owner) {
   const bool may_be_recent = recent_id_suffixes_.test(id_suffix(id));
   if (may_be_recent) {

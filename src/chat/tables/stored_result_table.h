@@ -28,8 +28,8 @@ struct ResultOwner {
 };
 [[nodiscard]] ResultOwner result_owner_of(const Command& command);
 
-// The first half of the hash of the session that CreateAccount or LogIn opens, or else of the principal's
-// session. All zero for any other command without a principal.
+// The first half of the hash of a command's session: the session that CreateAccount or LogIn opens, or else
+// the principal's session. All zeros if the command has neither.
 using SessionPrefix = std::array<std::uint8_t, 16>;
 [[nodiscard]] SessionPrefix session_prefix_of(const Command& command);
 
@@ -90,8 +90,8 @@ class StoredResultTable {
     }
   };
 
-  // Upper bounds on the request ids already written to SQLite, above which find() needs no query. `all`
-  // bounds all written ids. `not_recent` bounds those that `recent_id_suffixes_` does not cover.
+  // Upper bounds that let find() skip its query. No request id written to SQLite is higher than `all`. A
+  // written id that is higher than `not_recent` is always in the filter `recent_id_suffixes_`.
   struct WrittenBounds {
     base::RequestId all;
     base::RequestId not_recent;  // The value of `all` when `recent_id_suffixes_` was last cleared.

@@ -28,8 +28,9 @@ namespace parley::chat {
 [[nodiscard]] std::vector<Lane> visible_lanes(Store& store, AccountId account,
                                               const DirectConversationRow& row,
                                               ThreadReplies replies = ThreadReplies::included);
-// Returns the account's membership in the room. For a non-member, returns not_in_room if the room is open and
-// the account is not a bot. Otherwise returns no_such_room, so that the room appears not to exist.
+// Returns the account's membership in the room. A non-member gets not_in_room for an open room, and
+// no_such_room for a private room, so that the room appears not to exist. A bot that is not a member always
+// gets no_such_room.
 [[nodiscard]] std::expected<RoomMembership, Verdict> require_membership(Store& store, RoomId room,
                                                                         AccountId account);
 // Whether the room does not exist, or appears not to exist to `account` (see require_membership()).

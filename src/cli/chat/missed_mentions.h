@@ -17,8 +17,8 @@ namespace parley::cli {
 // Stops after base::kMaxMentions names.
 [[nodiscard]] std::vector<std::string> intended_mentions(std::string_view body);
 
-// Returns warnings about the intended mentions in a room message that notified nobody. If a read fails, the
-// check ends early without an error, because the message has already been sent.
+// Checks a room message, and returns a warning for each intended mention that notified nobody. If a read
+// fails, the check ends early without an error, because the message has already been sent.
 [[nodiscard]] std::vector<std::string> describe_missed_mentions(client::Client& client,
                                                                 const v1::Message& sent,
                                                                 const std::stop_token& stop);

@@ -23,9 +23,9 @@ class BackupTarget {
   // Returns true if the backup is written to standard output. The caller must then print nothing else there.
   [[nodiscard]] bool is_standard_output() const { return is_standard_output_; }
 
-  // Call this once before write(). If the target is a file, creates the temporary file that the backup is
-  // written to, which the destructor removes unless finish() succeeded. This is separate from open() so that
-  // the caller can first start to handle signals.
+  // Call this once before write(). If the target is a file, creates a temporary file for the backup. The
+  // destructor removes that file unless finish() succeeded. This is separate from open() so that the caller
+  // can first install its signal handlers, without which Ctrl-C would leave the file behind.
   [[nodiscard]] std::expected<void, std::string> begin();
   // Blocks while the reader of a stream is busy.
   [[nodiscard]] std::expected<void, std::string> write(std::string_view bytes);

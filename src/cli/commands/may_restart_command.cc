@@ -143,8 +143,8 @@ ExitCode print_restart_answer(const CliContext& context, const RestartAnswer& an
 }
 
 // Prints a warning for each other voter that does not respond. With five or more voters, a node may restart
-// while another voter is down. The operator should know that, because the other voter may be the one that was
-// restarted last.
+// while another voter is down. The operator should know about that voter, because it may have failed to come
+// back from the previous restart.
 void warn_about_silent_voters(const CliContext& context, const std::string& data,
                               const std::stop_token& stop) {
   auto admin = client::AdminClient::connect(data);

@@ -114,9 +114,9 @@ ProfileUse profile_use(const args::ParsedCommandLine& parsed) {
   return is_local ? ProfileUse::none : ProfileUse::required;
 }
 
-// `admin` and `cluster status` work either with a login or with --data. If the user has neither, has not
-// given --profile, and has named no server on the command line or in the profile, this function sets --data
-// to the result of find_installed_data_folder().
+// `admin` and `cluster status` work either with a login or with --data. This function sets --data to the
+// result of find_installed_data_folder() if the user has selected nothing else: no login, no --data, no
+// --profile, and no server on the command line or in the profile.
 void default_to_installed_node(const args::ParsedCommandLine& parsed, const Settings& settings,
                                const Profile& profile) {
   const std::string name = args::full_command_name(parsed.path);

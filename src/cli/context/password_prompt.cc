@@ -61,9 +61,9 @@ base::Result<Password> parse_password(std::string line) {
 class EchoGuard {
  public:
   explicit EchoGuard(int terminal) : terminal_(terminal) {
-    // In a background process, tcflush() suspends the process until it is in the foreground. This must happen
-    // before tcgetattr(): until then the terminal is in the shell's line-editing mode, which is the wrong
-    // mode to save and restore.
+    // In a background process, tcflush() suspends the process until it is in the foreground. Call it before
+    // tcgetattr(): while the process is in the background, the terminal is in the shell's line-editing mode,
+    // which is the wrong mode to save and restore.
     ::tcflush(terminal_, TCIFLUSH);
     ::tcgetattr(terminal_, &old_mode_);
     disable_echo();

@@ -14,8 +14,8 @@ enum class PasswordSource : bool { terminal, standard_input };
 
 struct Password {
   std::string text;
-  // The input line before a byte-order mark or a trailing CR was stripped. Empty if it had neither. Earlier
-  // releases treated both as part of the password, so some accounts have such passwords.
+  // The original input line, if a byte-order mark or a trailing CR was stripped from it. Earlier releases
+  // treated both as part of the password, so some accounts have such passwords.
   std::optional<std::string> raw_line;
 };
 

@@ -16,8 +16,8 @@ namespace {
 constexpr std::size_t kMargin = 2;
 constexpr std::size_t kMaxChartColumns = 100;
 constexpr std::size_t kMaxChartRows = 6;
-// The parts whose height varies get this many rows before any row is used for a blank line: two for the bars
-// and two for the timeline.
+// The parts whose height varies need this many rows: two for the bars and two for the timeline. Blank lines
+// are added only if there are more rows to spare.
 constexpr std::size_t kMinFlexibleRows = 4;
 
 Style style_of(ProcessState state) {

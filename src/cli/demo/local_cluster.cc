@@ -110,8 +110,8 @@ std::expected<std::unique_ptr<LocalCluster>, std::string> LocalCluster::open(Loc
   return cluster;
 }
 
-// Adds a node to the list. Unless the network has chosen a port for its web app, the web app gets the next
-// free port from 8080 on, so that its URL usually stays the same between runs.
+// Adds a node to the list. Unless `network_` has assigned the node an HTTP port, the node gets the next free
+// port from 8080 on, so that the URL of its web app usually stays the same between runs.
 void LocalCluster::allocate_node() {
   NodeAddresses addresses = network_->addresses(size() + 1);
   if (addresses.http.port == 0) {

@@ -12,10 +12,11 @@ namespace parley::cli {
 namespace {
 
 // Given the request id of the write that uses the files, such as a SendMessage, returns the request id for
-// creating file number `file_index`. The function is its own inverse. Without --request-id, the client
-// generates the first file's request id, and upload_one() derives the write's request id from it. The
-// function changes the last seven bytes, so the result does not collide with ids that a script makes by
-// counting up.
+// creating file number `file_index`. The last seven bytes change, so the result does not collide with ids
+// that a script makes by counting up.
+//
+// The function is its own inverse. upload_one() relies on that if there is no --request-id: the client then
+// generates the first file's request id, and upload_one() derives the write's request id from it.
 std::string derive_request_id(const std::string& request_id, std::size_t file_index) {
   base::RequestId id = *base::parse_request_id(request_id);
   for (std::size_t at = 9; at < id.bytes.size(); ++at) {

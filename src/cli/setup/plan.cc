@@ -210,9 +210,9 @@ class SettingsPlanner {
         plan_.why_private_ca.empty() ? std::optional(acme.empty() ? "letsencrypt" : acme) : std::nullopt);
   }
 
-  // Returns true if a restore or --start-over replaces a chat that had the same address. ACME is then not
-  // turned on by default: --no-acme is not recorded in the settings, so old settings without `acme` mean that
-  // the operator chose to do without it.
+  // Returns true if a restore or --start-over replaces a chat that had the same address. The settings do not
+  // record --no-acme. So if the old settings lack `acme`, setup assumes that the operator opted out, and
+  // leaves ACME off.
   [[nodiscard]] bool replaces_chat_at_same_address() const {
     const auto former = chat_address_of(machine_.settings);
     return (request_.restore || request_.starts_over) && former && former->host_port == chat();

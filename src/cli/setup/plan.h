@@ -49,8 +49,8 @@ struct Plan {
 // machine, or contradicts itself.
 [[nodiscard]] base::Result<Plan> make_plan(const Request& request, const Machine& machine);
 
-// Returns the address in a setting such as `http`, with "*" as the host for all addresses. The port is zero
-// if the setting is absent or holds no address.
+// Returns the address in a setting such as `http`. A wildcard host, which listens on all addresses, is
+// returned as "*". The port is zero if the setting is absent or holds no address.
 [[nodiscard]] base::Address listen_address_of(const SettingValues& settings, const std::string& key);
 // Returns the address at which browsers reach the chat, or nullopt if the settings name none.
 [[nodiscard]] std::optional<base::WebAddress> chat_address_of(const SettingValues& settings);

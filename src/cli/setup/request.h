@@ -70,8 +70,8 @@ struct Paths {
   std::string log_file;  // The file that receives the node's output. Used only without systemd.
   std::string parleyd;
 
-  // Returns the path of a file that records from which backup the current data was restored, as the text of
-  // RestoreRequest::source(). If the same command is repeated, the file shows that the restore is done.
+  // Returns the path of a file that names the backup from which the current data was restored. The file holds
+  // RestoreRequest::source(), so that a repeated `parley setup` can see that the restore is done.
   [[nodiscard]] std::string restore_marker() const { return settings_folder + "/restored-from"; }
 };
 

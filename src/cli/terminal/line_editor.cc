@@ -82,8 +82,8 @@ LineEditor::LineEditor(std::string prompt, OnLine on_line)
   current_editor() = this;
   rl_catch_signals = 0;
   rl_catch_sigwinch = 0;
-  // In a background process, tcdrain() suspends the process until it is in the foreground. Otherwise readline
-  // would save the shell's terminal mode as the one to restore.
+  // In a background process, tcdrain() suspends the process until it is in the foreground. Without this wait,
+  // readline would save the shell's terminal mode as the one to restore.
   ::tcdrain(STDIN_FILENO);
   rl_initialize();
   // Override these settings of the user's inputrc, which may be meant for other programs or another locale.

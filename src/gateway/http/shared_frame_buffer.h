@@ -44,8 +44,8 @@ class SharedFrameBuffer {
   }
 
  private:
-  // A frame's header, the length of its padding, and the largest payload. If a version of nghttp2 asks for
-  // another size, each session simply gets its own buffer.
+  // The size of nghttp2's frame buffer: a frame header, the padding length byte, and the largest payload.
+  // If a version of nghttp2 asks for another size, each session gets its own buffer.
   static constexpr std::size_t kBufferBytes = 9 + 1 + 16'384;
 
   static SharedFrameBuffer& from(void* self) { return *static_cast<SharedFrameBuffer*>(self); }

@@ -110,8 +110,8 @@ class FrameWire final : public PeerWire, public std::enable_shared_from_this<Fra
   bool was_full_ = false;
   bool close_after_flush_ = false;
   bool allows_large_frames_ = false;
-  // True if a recent read returned more bytes than a ping and a pong. on_keepalive_tick() then sends an
-  // unsolicited pong and clears this flag, in case the peer's ping is stuck behind that data.
+  // True if a recent read was larger than a ping plus a pong. The peer's ping may be stuck behind such data,
+  // so on_keepalive_tick() sends an unsolicited pong and clears this flag.
   bool has_received_data_ = false;
 };
 

@@ -29,8 +29,8 @@ class EventEncoder {
     Codec codec = Codec::json;
     std::string message;
     SharedBytes chunk;
-    // A second handle to the bytes of `chunk`, which keeps them charged to the response budget. It expires
-    // when no stream holds it any more.
+    // The handle to `chunk` that the streams share. The bytes stay charged to the response budget until the
+    // last stream releases that handle.
     std::weak_ptr<const std::string> charged;
   };
 

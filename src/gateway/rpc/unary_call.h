@@ -1,7 +1,7 @@
 // UnaryCall carries the response of one unary call back to its connection. The service may produce the
-// response on any thread. It is encoded on the network thread if that is cheap, and on a worker otherwise.
-// The tasks that work on the call share ownership of it, so it may outlive its connection and the gateway.
-// Thread-safe.
+// response on any thread. The response is encoded on the network thread if that is cheap, and on a worker
+// otherwise. The jobs on those threads share ownership of the UnaryCall, so the UnaryCall may outlive its
+// connection and the gateway. Thread-safe.
 #pragma once
 
 #include <functional>

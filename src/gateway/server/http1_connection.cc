@@ -163,8 +163,8 @@ void Http1Connection::on_readable() {
 }
 
 bool Http1Connection::maybe_switch_protocol(std::string_view bytes) {
-  // If TLS negotiated HTTP/2, use it whatever the first bytes are. Any other bytes then count as an invalid
-  // HTTP/2 preface (RFC 9113, 3.4).
+  // If TLS negotiated HTTP/2, use it whatever the first bytes are. If they are not the HTTP/2 preface, that
+  // is an HTTP/2 protocol error (RFC 9113, 3.4).
   const tls::Stream* const tls_stream = accepted_.socket->tls();
   const auto protocol = tls_stream != nullptr && tls_stream->protocol() == "h2"
                             ? std::optional(ConnectionProtocol::http2)

@@ -13,7 +13,7 @@ namespace {
 
 // Returns true if the request seems to come directly from a browser's address bar. A request that came
 // through a proxy does not count: if the proxy forwards https:// requests as plaintext, redirecting them
-// would loop. By default nginx adds no header that reveals it, but it is recognized by its use of HTTP/1.0.
+// would loop. By default nginx adds no forwarding header but uses HTTP/1.0, so HTTP/1.0 counts as proxied.
 bool is_navigation(const Request& request) {
   const bool is_proxied = request.version == HttpVersion::http_1_0 || request.has_header("forwarded") ||
                           request.has_header("x-forwarded-for") || request.has_header("x-forwarded-proto");

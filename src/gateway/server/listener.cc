@@ -348,9 +348,8 @@ void Listener::State::reject_peer(std::unique_ptr<Socket> socket, const std::str
   });
 }
 
-// Checks the next share of the connections, or all of them during a shutdown, and handles their timeouts.
-// Returns false if the tick's time ran out first, which happens if thousands of connections time out
-// together.
+// Checks the next group of connections, or all of them during a shutdown, and handles their timeouts. Returns
+// false if it had to stop after kTimerTickSlice, which happens if thousands of connections time out together.
 bool Listener::State::handle_timeouts(Clock::time_point now) {
   auto next = connections.lower_bound(next_id_to_check);
   if (next == connections.end() || next->first >= end_id_of_pass || context.is_draining) {

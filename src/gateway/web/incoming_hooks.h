@@ -1,8 +1,8 @@
 // IncomingHooks serves POST /hooks/TOKEN by calling the public method PostToHook.
 //
-// A webhook's sender has no request id, so its retry could post a message twice, and many senders do not
-// retry at all. IncomingHooks therefore generates a request id, and retries with that id while the cluster
-// elects a leader. Used only on the network thread.
+// Many senders of webhooks never retry. Those that do retry send no request id, so they could post a message
+// twice. IncomingHooks therefore generates a request id, and retries with that id while the cluster elects a
+// leader. Used only on the network thread.
 #pragma once
 
 #include <cstddef>

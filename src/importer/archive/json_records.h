@@ -24,7 +24,7 @@ using RecordVisitor = std::function<Status(const Json& record)>;
 enum class EmptyFile : std::uint8_t { is_error, is_allowed };
 
 // Calls `visit` for each record of the file at `path`, which the archive must contain. Stops at the first
-// error, including one from `visit`, and returns that error with the path before it. An error in the JSON or
+// error, including one from `visit`, and returns that error prefixed with `path`. An error in the JSON or
 // from `visit` also names the line.
 [[nodiscard]] Status for_each_record(const Archive& archive, const std::string& path,
                                      const RecordVisitor& visit, EmptyFile empty_file = EmptyFile::is_error);

@@ -1,6 +1,6 @@
 // The Directory holds an export's people and conversations in memory. It gives new accounts and rooms valid,
-// unique names, and brings them within Parley's limits. The report lists changes such as a different name or
-// a shortened description. Not thread-safe.
+// unique names, and makes those accounts and rooms fit Parley's limits. It records changes, such as a
+// different name or a shortened description, in the import's Report. Not thread-safe.
 #pragma once
 
 #include <cstddef>

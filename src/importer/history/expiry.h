@@ -20,8 +20,8 @@ struct RetentionPeriods {
 };
 
 // Returns an estimate of the number of messages that have already expired. A channel's history goes either
-// into the room with the channel's name, or into an archive that follows the chat's period. The writer
-// chooses later, so this uses the shorter period.
+// into the room with the channel's name, or into an archive, which has the chat's retention period. The
+// importer makes that choice later, so the estimate uses the shorter of the two periods.
 [[nodiscard]] Result<std::uint64_t> count_expired_messages(History& history, const RetentionPeriods& periods,
                                                            std::chrono::system_clock::time_point now);
 

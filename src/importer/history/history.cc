@@ -73,8 +73,8 @@ Result<bool> History::store_unless_copy(Message& message) {
   return spool_.add(message);
 }
 
-// Adds the copy's reactions and pin to the stored message. The two can differ if someone has combined exports
-// from different days into one.
+// Adds the copy's reactions and pin to the stored message. The copy can differ from that message if someone
+// has combined exports from different days into one.
 Status History::merge_into_original(const Message& copy) {
   auto original = spool_.get(copy.conversation, copy.key);
   if (!original) {

@@ -50,8 +50,8 @@ class History {
     return spool_.count_sent_before(conversation, unix_us);
   }
 
-  // Visits the messages of one conversation after another, oldest first. Each message is within Parley's
-  // limits, and a reply always comes after the first message of its thread. Call this only once.
+  // Visits all messages, grouped by conversation and oldest first within each. Every message is within
+  // Parley's limits, and a reply always comes after the first message of its thread. Call this only once.
   [[nodiscard]] Status take_messages(const MessageVisitor& visit);
 
  private:

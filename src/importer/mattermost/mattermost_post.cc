@@ -142,7 +142,8 @@ std::int64_t time_member_us(const Json& post, const char* name) {
 }
 
 // Mattermost stores the post of a webhook or of a slash command under the user who set it up or ran it. In a
-// channel, such a post is attributed to a bot instead. A direct conversation has no place for a third author.
+// channel, the import attributes such a post to a bot instead. In a direct conversation, the user remains the
+// author, because such a conversation cannot have a third author.
 PersonId author_of_post(const Json& post, const PostContext& context, Directory& directory) {
   const PersonId user = directory.find_or_add_person(text_member(post, "user"));
   const Json& props = member(post, "props");

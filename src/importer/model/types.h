@@ -43,8 +43,8 @@ struct Person {
   bool is_bot = false;
   bool is_disabled = false;
   std::optional<File> picture;
-  // If not empty, this text identifies the person across exports in place of `key`. A reader sets it if its
-  // keys are user names, which can change.
+  // If not empty, this text identifies the person across exports in place of `key`. It is set for export
+  // formats in which `key` is a user name, because names can change.
   std::string identity;
   std::uint32_t fingerprint = 0;  // A checksum of the profile as the export has it, which the Directory sets.
 };

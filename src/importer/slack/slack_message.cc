@@ -70,9 +70,9 @@ void add_announced_bot(const Json& notice, Directory& directory) {
   }
 }
 
-// Returns a resolver that converts Slack's user and channel ids to names. Slack shows the name of a linked
-// private channel only to its members. So such a link gets the room's name only in a message of that same
-// room, which is `current`.
+// Returns a resolver that converts Slack's user and channel ids to names. In Slack, only the members of a
+// private channel see its name in a link. The resolver therefore names a private channel only in that
+// channel's own messages. `current` is the conversation whose message is being converted.
 webhooks::IdResolver slack_id_resolver(const Directory& directory, ConversationId current) {
   const auto account_name = [&directory](std::string_view key) {
     const PersonId person = directory.find_person(key);

@@ -29,9 +29,10 @@ class MessageWriter {
   [[nodiscard]] Result<KnownMessages> look_up_pending();
   // Returns true, after counting or reporting the message, if the message must not be sent.
   [[nodiscard]] bool skip(const Message& message, const KnownMessages& known);
-  // Adapts the message to the part (conversation or archive) that receives it. If the export lacks a thread's
-  // first message but an earlier import added that message, a reply rejoins the thread. Removes and reports
-  // references to a thread or quote in another part, and `extras.hidden_from` in an archive.
+  // Adapts the message to the part (conversation or archive) that receives it. If a thread's first message is
+  // not in the export but was imported earlier, a reply stays in that thread. References to a thread or quote
+  // in another part are removed. In an archive, `extras.hidden_from` is removed too. Each removal is
+  // reported.
   void fit_to_part(Message& message, const KnownMessages& known);
   [[nodiscard]] Result<std::vector<chat::FileId>> copy_files(Message& message);
   [[nodiscard]] Result<chat::ImportMessage> to_command(Message message, const KnownMessages& known);

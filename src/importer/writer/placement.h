@@ -30,8 +30,8 @@ class Placement {
 
   // Finds the parts that earlier imports have created. Call this first.
   [[nodiscard]] Status load();
-  // Locks a part that can take `first_new`, the first message that is not imported yet, and all later
-  // messages, and creates such a part if necessary. That part is then the last of parts().
+  // Locks a part that can take the messages from `first_new` on, and creates such a part if necessary. That
+  // part is then the last of parts(). `first_new` is the first message that is not imported yet.
   [[nodiscard]] Status lock_for(const Message& first_new);
   // Creates a conversation that has no messages, unless the chat already has one in its place.
   [[nodiscard]] Status create_empty();

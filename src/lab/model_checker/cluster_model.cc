@@ -72,8 +72,9 @@ std::optional<FailedStep> ClusterModel::expand(const ClusterState& state,
       if (is_unchanged && transition.sent == MessageSetId::empty) continue;
       if (reductions_.term_order) verify_term_order(state.nodes[actor], step, transition);
       if (nodes_.facts(transition.next).term < term) continue;
-      // Skip a delivery that leaves the node unchanged. respond_if_unchanged() has already sent the node's
-      // responses, because it runs when a message enters a node's inbox, and after each step of that node.
+      // Skip a delivery that leaves the node unchanged, because respond_if_unchanged() has already sent the
+      // responses to this message. That function runs when a message enters a node's inbox, and after each
+      // step of that node.
       if (is_unchanged && input.kind == EventKind::receive && reductions_.subsumption) continue;
       auto next = take(state, step, transition);
       if (!next) return FailedStep{step, std::move(next.error())};

@@ -28,8 +28,9 @@ namespace parley::lab::model_checker {
 enum class NodeStateId : std::uint32_t {};
 // Identifies the part of a node's state that a new term does not reset, such as the log (NodeKey::lasting).
 // With Reductions::term_order, a node whose term is below another node's takes only steps that raise its
-// term. Such a step resets the rest of its state, so ClusterModel::canonical() compares only the lasting
-// part. The exception is a node with a TimeoutNow in its inbox, whose full state still matters.
+// term. For such a node, ClusterModel::canonical() compares only the lasting part, because the node's next
+// step resets the rest. The exception is a node with a TimeoutNow in its inbox, whose full state still
+// matters.
 enum class LastingStateId : std::uint32_t {};
 // Identifies a node's "outcome": its term, log, synced log and commit index together. The report counts the
 // reachable combinations of outcomes.

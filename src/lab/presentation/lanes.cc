@@ -21,9 +21,9 @@ LaneSides sides_of(const StepOutcome& outcome) {
     is_cut[lane_of(first)][lane_of(second)] = true;
     is_cut[lane_of(second)][lane_of(first)] = true;
   }
-  // Put each lane on the same side as the first earlier lane that it can reach, or else on a new side. One
-  // such lane suffices, because each cut separates a set of nodes from all others, which makes reachability
-  // transitive.
+  // Put each node on the same side as the first node to its left that it can reach, or else on a new side.
+  // One reachable node is enough to decide the side, because each cut separates a set of nodes from all
+  // others, which makes reachability transitive.
   LaneSides sides{};
   std::size_t next_side = 0;
   for (std::size_t lane = 0; lane < kLaneCount; ++lane) {

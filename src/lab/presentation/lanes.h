@@ -15,9 +15,9 @@ inline constexpr std::size_t kLaneCount = kSimulatedServers + 2;
 [[nodiscard]] std::size_t lane_of(const Node& node);
 [[nodiscard]] Node node_in_lane(std::size_t lane);
 
-// For each node, indexed by its lane in the diagram, the number of the side of the network partition that it
-// is on. Two nodes can communicate if their numbers are equal. The sides are numbered from 0, from left to
-// right.
+// Records which side of a network partition each node is on. The index is the node's lane in the diagram, and
+// the value is the number of its side. Nodes on the same side can communicate. The sides are numbered from 0,
+// from left to right.
 using LaneSides = std::array<std::size_t, kLaneCount>;
 
 [[nodiscard]] LaneSides sides_of(const StepOutcome& outcome);

@@ -74,10 +74,9 @@ class Environment {
   virtual void note(std::string_view phrase) = 0;
 
   // Records the address of a server that joined at run time, so that this node can call that server.
-  // `address` is the new server's ReplicaContext::address, which the protocol passes on and stores without
-  // interpreting it. The replica calls this method again after each restart. If the environment already has
-  // an address for the server, it keeps that address. An unusable `address` causes no exception, but calls to
-  // a server without a usable address fail.
+  // `address` comes from the new server's ReplicaContext::address, and is opaque to the protocol. The replica
+  // calls this method again after each restart. The method does nothing if the environment already has an
+  // address for the server. An unusable `address` causes no exception, but the server then cannot be called.
   virtual void learn_address(ServerId /*server*/, std::string_view /*address*/) {}
 };
 

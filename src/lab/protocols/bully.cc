@@ -157,8 +157,8 @@ class BullyReplica final : public Replica {
   }
 
   // Called on the leader. Starts an election if `rival`, a server that may outrank this one, responds and
-  // does not accept this server as its leader. Otherwise both sides of a healed partition would keep their
-  // leaders forever.
+  // does not accept this server as its leader. Without this check, both sides of a healed partition would
+  // keep their leaders forever.
   void check_rival(ServerId rival) {
     const auto on_reply = [this, rival](const std::optional<Alive>& alive) {
       if (!alive || alive->leader == self_) return;

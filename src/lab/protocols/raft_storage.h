@@ -1,5 +1,5 @@
-// RaftStorage keeps everything that a Raft replica must not forget in the replica's database: the log, the
-// term and the vote, the chat, the index of the last applied entry, and each client's latest response.
+// RaftStorage uses a Raft replica's database to store everything that the replica must not forget: the log,
+// the term and the vote, the chat, the index of the last applied entry, and each client's latest response.
 #pragma once
 
 #include <map>

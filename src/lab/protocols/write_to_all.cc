@@ -268,8 +268,8 @@ class WriteToAllClient final : public Client {
     call_ = {std::move(request)};
     on_response_ = std::move(on_response);
     submitted_at_ = environment_.now();
-    // Order the servers for this request. Those that the client skips because a call to them has failed come
-    // last, so they are called only if no other server answers.
+    // Order the servers for this request. A server comes last if a call to it has failed recently, so it is
+    // called only if no other server answers.
     candidates_.clear();
     for (const bool skipped : {false, true}) {
       for (const ServerId server : rotation_) {

@@ -27,8 +27,8 @@ class Recorder {
   // `arrives_at` as a time on the EventQueue's clock, not relative to the start of the recording.
   std::optional<std::size_t> add(decltype(Event::what) what);
   void mark_lost(std::optional<std::size_t> transmission);
-  // Adds a StoreChange for each server whose messages have changed. add() does this first, so that a server's
-  // write precedes the messages that the server sends about it.
+  // Adds a StoreChange for each server whose stored chat messages have changed. add() calls this before it
+  // records an event, so that a server's write precedes the transmissions about that write.
   void add_store_changes();
 
   [[nodiscard]] std::vector<Event> take_events() { return std::move(events_); }

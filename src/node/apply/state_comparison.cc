@@ -74,10 +74,10 @@ void StateComparison::on_report(const raft::Member& from, const StateReport& rep
   }
 }
 
-// Once this node has its state hash, the first call sends the hash to all members that are known to support
-// CompareStates. Later calls resend the hash, with backoff, to the members that have not reported their own
-// hash, and ask for it. A member that has not yet computed its hash cannot reply, but sends the hash by
-// itself once it has.
+// Does nothing until this node has its state hash. The first call after that sends the hash to all members
+// that are known to support CompareStates. Later calls resend it, with backoff, to the members that have not
+// reported, and ask for their hashes. A member that is still computing its own hash cannot reply, but sends
+// that hash unasked when it has finished.
 void StateComparison::exchange_hashes(Comparison& comparison, SteadyTime now) {
   const auto own = comparison.reports.find(self_);
   if (own == comparison.reports.end() || now < comparison.next_send_at) {

@@ -21,9 +21,10 @@ std::size_t count_voters_if(const ReportedHashes& reports, const std::vector<raf
 // Returns true if `hash` is the hash of the correct state. Each node reports an incremental hash, which it
 // updated while applying entries, and a hash that it recomputed from its rows. Two conditions must hold:
 // - `hash` is the incremental hash of a majority of the voters. A row that changes outside the log alters
-//   only a node's recomputed hash, so even two nodes can tell which of them is correct.
-// - `hash` is the recomputed hash of at least half of the voters. Otherwise most voters would have to discard
-//   their states, and no leader could be elected without them.
+//   only the recomputed hash. So even in a two-node cluster, the incremental hashes agree and show which
+//   node's recomputed hash is correct.
+// - `hash` is the recomputed hash of at least half of the voters. Without this condition, most voters might
+//   have to discard their states, and no leader could be elected without them.
 bool is_correct_hash(const chat::StateHash& hash, const ReportedHashes& reports,
                      const std::vector<raft::Member>& voters) {
   const auto incremental_hash_matches = [&](const chat::RecomputedHash& state) {

@@ -20,8 +20,8 @@ void BlobPlacement::on_range(base::Result<ChunkRange> range, blobs::BlobService&
     surplus = count_surplus(*range, service);
   }
   ExternalStore* const store = external_;
-  // Keep all local copies if the node is still catching up, because becoming ready must not wait for the file
-  // store, or if a backup is running, because the scrubber then deletes nothing anyway.
+  // Keep all local copies while the node is catching up, because becoming ready must not wait for the file
+  // store. Also keep them while a backup is running, because the scrubber then deletes nothing anyway.
   if (surplus.empty() || store == nullptr || service.is_behind() || is_backup_open_) {
     service.scrubber().on_referenced_blobs(range->referenced);
     return;

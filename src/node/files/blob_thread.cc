@@ -159,9 +159,9 @@ void BlobThread::get(const base::BlobHash& hash, Deadline deadline, blobs::GetDo
 
 void BlobThread::survey(base::Position verify_position, Deadline deadline, blobs::SurveyDone done) {
   // If `verify_position` is none, the members only check which blobs they have, and `is_fresh` makes each
-  // member start a new scrubber round. Nodes of older releases ignore `is_fresh`, and start a round only if
-  // they have not yet started one for the request's position. The request therefore carries the position at
-  // which the set of blobs last changed, so that their reports also cover the current blobs.
+  // member start a new scrubber round. Older releases ignore `is_fresh`, and start at most one round for each
+  // `ScrubRequest::position`. That field is therefore set to the position at which the set of blobs last
+  // changed, so that a node of an older release also reports on the current blobs.
   const blobs::ScrubRequest check =
       verify_position.is_none()
           ? blobs::ScrubRequest{.position = base::Position(changed_at_), .is_fresh = true}

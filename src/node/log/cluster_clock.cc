@@ -8,10 +8,10 @@
 namespace parley::node {
 namespace {
 
-// A node's wall clock counts as slow only if it is at least this far behind the time in the log, because a
-// late heartbeat response also makes a clock look slow. A slow clock starts to do harm at
-// kMaxRequestIdAhead_ms, where request ids from clients with correct clocks are rejected as too far in the
-// future. The tolerance is half of that.
+// A node's wall clock counts as slow only if it is more than this far behind the time in the log, because a
+// late heartbeat response also makes a clock look slow. Once the leader's wall time is kMaxRequestIdAhead_ms
+// behind a client's clock, that client's request ids are rejected as too far in the future. The tolerance is
+// half of that limit.
 constexpr std::int64_t kOffsetTolerance_ms = base::kMaxRequestIdAhead_ms / 2;
 
 std::int64_t steady_ms(SteadyTime now) {
@@ -53,8 +53,8 @@ void ClusterClock::retain_voters(const raft::Configuration& configuration) {
 
 void ClusterClock::record_leader_wall_time(std::int64_t unix_ms, SteadyTime now) {
   leader_offset_ms_ = unix_ms - steady_ms(now);
-  // Voters report their clocks only to the leader, so these offsets date from a term in which this node led.
-  // They would be out of date if it leads again.
+  // This node is not the leader now. Voters report their clocks only to the leader, so any voter offsets date
+  // from an earlier term, and would be out of date if this node leads again.
   voter_offsets_ms_.clear();
 }
 

@@ -64,8 +64,9 @@ class Bootstrapper {
   // Returns and clears the queue of peers to which entry 1 should be offered. A peer that entry 1 names is
   // queued whenever it sends a Hello without a cluster id.
   [[nodiscard]] std::vector<raft::Member> take_offers();
-  // Queues an offer of entry 1 again, after it could not be sent, usually because the outgoing link to `peer`
-  // was down. The peer's Hello can arrive before that link is up, and the peer may never send another Hello.
+  // Queues an offer of entry 1 again because it could not be sent. This usually happens when the peer's Hello
+  // arrives before the outgoing link to `peer` is up. Only a Hello triggers a new offer, and the peer may
+  // never send another Hello.
   void requeue_offer(const raft::Member& peer);
 
   // Returns a message for the operator that says what this node is waiting for or why a peer rejects it. The

@@ -4,8 +4,8 @@ namespace parley::node {
 namespace {
 
 constexpr std::size_t kMaxReplacedProcesses = 64;
-// Once this many members are tracked, a new one makes the guard drop those that have no link. Each
-// incarnation counts as a separate member.
+// Once the guard tracks this many members, it drops those that have no link before it adds another member.
+// Each incarnation counts as a separate member.
 constexpr std::size_t kMaxGuardedMembers = 64;
 
 }  // namespace

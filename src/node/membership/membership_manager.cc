@@ -172,10 +172,10 @@ bool MembershipManager::is_membership_certain() const {
          !status.change_under_way;
 }
 
-// Returns true if a member with this id has recently responded to this leader. If so, query_non_members()
-// does not query a node that has the same id but another incarnation. Otherwise the member's disk may be gone
-// for good, and that node may be its replacement. The entry that added the replacement may have been lost in
-// a change of leader. Querying the node lets the leader discover the loss, and add the node again.
+// Returns true if a member with this id has recently responded to this leader. A silent member may have lost
+// its disk, and another incarnation of its id may be its replacement. A change of leader can drop the entry
+// that added the replacement. query_non_members() therefore queries the other incarnation only while the
+// member is silent, so that the leader can add the replacement again.
 bool MembershipManager::has_live_member(base::NodeId id) const {
   const raft::Status status = log_.core().status();
   return std::ranges::any_of(status.peers, [id](const raft::PeerStatus& peer) {
@@ -205,8 +205,8 @@ void MembershipManager::query_non_members(SteadyTime now) {
   }
 }
 
-// Handles a member's report that its log was rolled back. The rest of its log can no longer be trusted. The
-// member is first demoted to a learner, and then allowed to wipe its data and rejoin as a new incarnation.
+// Handles a member's report that its log was rolled back. Such a log can no longer be trusted, so the member
+// is first demoted to a learner, and then allowed to wipe its data and rejoin as a new incarnation.
 void MembershipManager::on_rollback_report(const raft::Member& from, SteadyTime now) {
   if (!is_membership_certain()) {
     return;

@@ -1,7 +1,7 @@
-// FormatNegotiation finds the newest chat command that all members support, and checks whether they all
-// support a given version of the peer protocol. It takes each member's versions from that member's last
-// Hello, even while the member is offline. During a rolling upgrade or downgrade, a newer command in the log
-// would stop the nodes that run the older release.
+// FormatNegotiation finds the newest command type that all members support. This matters during a rolling
+// upgrade or downgrade, because a node stops if the log contains a command that its release does not know.
+// The class also checks whether all members support a given version of the peer protocol. It takes each
+// member's versions from that member's last Hello, even while the member is offline.
 //
 // Passive. Used only on the core thread.
 #pragma once

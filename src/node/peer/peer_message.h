@@ -115,8 +115,8 @@ struct ForwardCall {
   bool operator==(const ForwardCall&) const = default;
 };
 
-// Explains why a ForwardCall has no response. The sender retries at the current leader, unless the call is
-// not idempotent and may have taken effect.
+// Explains why a ForwardCall has no response. The node that forwarded the call retries at the current leader,
+// unless the call is not idempotent and may have taken effect.
 enum class CallFailure : std::uint8_t {
   not_served = 1,  // The receiver is not the leader or cannot serve now. This attempt had no effect.
   lost = 2,        // The receiver could not finish the call, and the call's write may have reached a log.
@@ -132,8 +132,8 @@ struct CallReply {
 struct SnapshotRequest {
   std::uint64_t snapshot_id = 0;  // The snapshot that is being received, or zero if there is none yet.
   raft::Index min_index;          // The snapshot must include all entries up to this index.
-  // The start of the requested piece. An offset at the end of the snapshot means that the complete snapshot
-  // turned out to be unusable, and requests a new one.
+  // The start of the requested piece. If the complete snapshot turns out to be unusable, the receiver asks
+  // for a new snapshot by setting this offset to the old snapshot's size.
   std::uint64_t offset_bytes = 0;
   bool operator==(const SnapshotRequest&) const = default;
 };

@@ -3,17 +3,17 @@
 //
 // A node dials every peer passed to set_peers() and keeps one outgoing connection to it, called the *link*.
 // The node sends only on its own links, so replies arrive on the peer's link. The first message in each
-// direction of a connection is a Hello. Both ends therefore know the other's id, incarnation and cluster
-// first, and all later messages on the connection come from that incarnation. Messages on a link arrive in
-// order and at most once, but any of them may be lost.
+// direction of a connection is a Hello, which names the sender's id, incarnation and cluster. All later
+// messages in that direction come from that incarnation. Messages on a link arrive in order and at most once,
+// but any of them may be lost.
 //
 // A peer can have several addresses. If the node at one address has a different id, or the handler rejects
 // its Hello, the transport tries the next address. A reconnect starts with the address that worked last.
 //
-// A peer can also be given without an id. The transport then accepts any node at those addresses, and uses
-// the id from its Hello. There is only one link to each node, even if several entries lead to it. If one of
-// those entries names the node's id, the link belongs to that entry and stays open when the others are
-// removed.
+// An entry in the list for set_peers() can also have addresses but no id. The transport then accepts any node
+// at those addresses, and uses the id from its Hello. There is only one link to each node, even if several
+// entries lead to it. If one of those entries names the node's id, the link belongs to that entry and stays
+// open when the others are removed.
 #pragma once
 
 #include <cstdint>

@@ -1,12 +1,12 @@
 // CallForwarder forwards API calls to the leader: admin operations, and calls that this node cannot answer
-// because its state is unusable (docs/protocol.md, rule 16). A call that was not delivered or not served is
-// retried until its deadline, but waits for a leader only up to CallLimits::no_leader_timeout. On the leader,
-// this class decides whether to serve the calls that other nodes forward.
+// because its state is unusable (docs/protocol.md, rule 16). A call that the leader did not receive or did
+// not execute is retried until its deadline, but waits for a leader only up to CallLimits::no_leader_timeout.
+// On the leader, this class decides whether to serve the calls that other nodes forward.
 //
-// If a reply is lost, the leader may have executed the call, so only idempotent calls are retried: reads, and
-// writes with a request id. Admin operations are never idempotent. A write that is not idempotent then fails
-// with an unknown outcome. As in WriteForwarder, the outcome is also unknown if the retry of a write is
-// refused before it reaches the log, because the first attempt may have taken effect.
+// If a reply is lost, the leader may have executed the call. In that case only idempotent calls are retried:
+// reads, and writes with a request id. Other writes fail with an unknown outcome. Admin operations never
+// count as idempotent. As in WriteForwarder, the outcome is also unknown if the retry of a write is refused
+// before it reaches the log, because the first attempt may have taken effect.
 //
 // Passive. Used only on the core thread.
 #pragma once

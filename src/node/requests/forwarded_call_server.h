@@ -1,6 +1,6 @@
-// ForwardedCallServer runs on the leader and passes the API calls that other nodes forward to the service
-// layer. It has its own thread, which keeps that work off the core thread. The number and total size of
-// unanswered calls are limited.
+// ForwardedCallServer runs on the leader. It receives the API calls that other nodes forward, and passes them
+// to the service layer. It has its own thread, which keeps that work off the core thread. The number and
+// total size of unanswered calls are limited.
 //
 // The core thread calls serve(), and any thread may call set_handler(). The server must outlive the service,
 // because replies arrive on the service's threads.

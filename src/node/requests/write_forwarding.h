@@ -49,9 +49,9 @@ class WriteForwarder {
   WriteForwarder(OrderedLog& log, ClusterClock& clock, Send send, WriteLimits limits,
                  std::uint64_t first_forward_id, SteadyTime now);
 
-  // Accepts a write that originates at this node. It is also called to retry a write that was committed, but
-  // has no result because this node could not apply it or installed a snapshot that covers it (see
-  // ReturnedWrites).
+  // Accepts a write that originates at this node. This includes the retry of a committed write that has no
+  // result (see ReturnedWrites). That happens if this node failed to apply the entry, or if a snapshot
+  // replaced the entry.
   void submit(PendingWritePtr write, SteadyTime now);
   // Proposes a maintenance command, which has no waiting writer. Returns nullopt if this node is not the
   // leader or the log cannot accept the command now.

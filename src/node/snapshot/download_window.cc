@@ -64,9 +64,10 @@ bool DownloadWindow::on_piece(std::uint64_t offset_bytes, base::Payload data, St
   return true;
 }
 
-// Each prompt piece enlarges the window by one piece, and each late piece shrinks it by half a piece. The
-// window can thus double or halve within one round trip. It grows only while it is full. Otherwise the disk
-// may be the bottleneck, and prompt pieces do not show that the link could carry more.
+// A late piece (see kToleratedQueueDelay) shrinks the window by half a piece, and a prompt piece enlarges it
+// by one piece. The window can thus halve or double within one round trip. Only a full window grows. While
+// the window is not full, the disk may be the bottleneck, so prompt pieces do not show that the link could
+// carry more.
 void DownloadWindow::adapt_to(SteadyTime::duration round_trip) {
   const SteadyTime::duration shortest = std::min(round_trip, shortest_round_trip_.value_or(round_trip));
   shortest_round_trip_ = shortest;

@@ -27,11 +27,10 @@ void SnapshotInstaller::tick(bool is_bootstrapped, bool may_compact, bool can_le
   try_install_replacement();
   const auto leader = log_.core().leader();
   // Request a snapshot from the leader if the state is unusable. This is necessary even if the log has never
-  // been compacted, because replaying the log only rebuilds a state that is missing, and cannot replace an
-  // existing one.
+  // been compacted, because replaying the log can rebuild a missing state but cannot replace an existing one.
   //
-  // A node with an uncompacted log must first have applied entry 1. The name of the new state file can be
-  // recorded only in a compaction point, so installing the snapshot has to compact the log up to entry 1.
+  // Only a compaction point can record the name of the new state file. Installing the snapshot must therefore
+  // compact an uncompacted log up to entry 1, so the request waits until that entry has been applied.
   const bool is_uncompacted = log_.core().compaction().index.is_none();
   const bool may_request =
       can_leader_send &&

@@ -8,8 +8,8 @@ namespace parley::node {
 namespace {
 
 constexpr std::chrono::milliseconds kCompactionInterval{1000};
-// If a member still needs expired entries, the log keeps them for a grace period. That period is the purge
-// interval divided by this number.
+// Purge rounds make old log entries expire. If a member still needs those entries, the log keeps them for a
+// grace period, which is the purge interval divided by this number.
 constexpr int kGracePeriodDivisor = 4;
 
 }  // namespace
@@ -24,8 +24,8 @@ SnapshotManager::SnapshotManager(RaftLog& log, SnapshotPorts& ports, const Apply
       compactor_(retention),
       sender_(ports, first_id),
       purge_timer_(retention.purge_interval, now),
-      // The first purge round expires all segments but the one that is current now, because a round before
-      // the restart may already have ended them.
+      // A purge round expires the segments from before the previous round. That round may have run before the
+      // restart, so the first round expires all segments but the one that is current now.
       expires_next_(ports.compaction_limit_keeping(1)) {}
 
 void SnapshotManager::tick(const std::optional<raft::BootstrapRecord>& bootstrap, bool may_compact,

@@ -141,9 +141,9 @@ void SnapshotSender::tick(SteadyTime now) {
   if (ready == nullptr) {
     return;
   }
-  // The receiver will need the entries after the snapshot. To keep them, the log may exceed its size limit by
-  // the snapshot's size. Once they total half the snapshot's size, send at full speed. Otherwise compaction
-  // might delete them, and the receiver would need a second snapshot.
+  // The receiver will need the entries after the snapshot. Compaction deletes them once the log exceeds its
+  // size limit by the snapshot's size, and the receiver then needs a second snapshot. To finish before that,
+  // lift the rate limit on pieces once those entries total half the snapshot's size.
   ready->is_urgent = ports_.compaction_limit_keeping(ready->size_bytes / 2) > ready->point.index;
   if (now - ready->last_requested_at >= snapshot_idle_timeout(ready->size_bytes)) {
     drop_snapshot();

@@ -48,9 +48,9 @@ struct FolderOwner {
 // creates no files.
 [[nodiscard]] bool is_log_missing(wal::FileSystem& files, const std::string& path);
 
-// Returns an error message if the file names show that the folder at `path` has lost its log. Call this only
-// if the log is missing or has no entries. The evidence is a state file, or a state that was set aside after
-// an earlier loss. This function checks only the names, so omit state files that are known to be empty.
+// Returns an error message if the folder at `path` has lost its log, as shown by a state file or by a file
+// that got kLostLogSuffix after an earlier loss. Call this only if the log is missing or has no entries. This
+// function reads no files, so `names` must leave out state files that are known to be empty.
 [[nodiscard]] std::optional<std::string> check_for_lost_log(const std::string& path,
                                                             const std::vector<std::string>& names);
 

@@ -23,9 +23,9 @@ constexpr std::string_view kCopyFilePrefix = "copy-";
 // An incoming snapshot is synced each time this many more bytes have been written, to keep each sync short.
 // The log is usually on the same disk, so one large sync at the end would stall the log's own syncs.
 constexpr std::uint64_t kSnapshotSyncInterval_bytes = 2ULL * 1024 * 1024;
-// A received snapshot is verified at only slightly lower priority. If the verification is slower than 50
-// MB/s, the sender may compact the log entries that this node needs next. With this niceness the verification
-// gets a quarter of a busy core, which is enough.
+// The niceness of the threads that verify a received snapshot. If they verify less than 50 MB/s, the sender
+// may compact the log entries that this node needs next. Their priority is therefore lowered only slightly.
+// With this value the verification gets a quarter of a busy core, which is enough.
 constexpr int kVerificationNiceness = 5;
 
 // Returns the number in a name of the form `<prefix><number>.db`, such as 7 for "state-7.db". Returns nullopt
@@ -52,8 +52,8 @@ std::string_view strip_companion_suffix(std::string_view file) {
   return file;
 }
 
-// Verifies a received snapshot on threads of low priority. The snapshot thread keeps its own priority,
-// because it shares locks with the network thread.
+// Verifies a received snapshot on separate threads of low priority. Lowering the snapshot thread's own
+// priority could delay the network thread, because the two share locks.
 chat::StateResult<chat::StateSummary> verify_snapshot(const chat::StateOptions& file,
                                                       const std::stop_token& stop) {
   if (!file.vfs.empty()) {

@@ -263,8 +263,9 @@ void WatchHub::catch_up() {
         departures.copy_from(ring_.departures(), watch->start.account);
       }
     }
-    // The ring has dropped the events up to its floor. `first` can be below the floor only if `delivered_`
-    // is. In that case the ring has only events after `delivered_`, which this function does not deliver.
+    // The ring has dropped the events up to its floor. `first` is below the floor only if it equals
+    // `delivered_`. All events in the ring then come after `delivered_`, and this function does not deliver
+    // such events.
     if (first >= ring_.floor()) {
       events = ring_.events_after(first);
     }

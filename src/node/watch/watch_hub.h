@@ -3,7 +3,7 @@
 // in order. An idle watch costs a periodic heartbeat and no queries.
 //
 // A watch goes through these stages:
-//   1. If this node lags, the watch waits until the node has applied its start position.
+//   1. If this node lags, the watch waits until the node has applied the watch's start position.
 //   2. Its session is checked.
 //   3. Missed events that the EventRing no longer has are replayed from the state, page by page. The session
 //      is then checked again. If the position is too old to replay, the watch gets one resync notice instead.
@@ -14,9 +14,9 @@
 // replays events for many watches (node/watch/replay_plan.h), and one pass over the ring lets all of them
 // catch up. The internal queues of watches are bounded, because they hold each watch at most once.
 //
-// Missed events are filtered by current membership: a watch gets none of the events that were addressed to a
-// room's members before its account last left that room, whether they come from the state or from the ring
-// (see Departures).
+// Missed events are filtered by current membership. If the watch's account has left a room, the watch gets
+// none of the events that were addressed to the room's members before the account last left. This holds for
+// events from the state and from the ring (see Departures).
 //
 // The end of a session is never missed. If the session ended at or before the position of a session check's
 // read snapshot, that check detects the end. If the session ends later, an event reports that.
@@ -49,9 +49,9 @@ struct WatchLimits {
   std::size_t ring_events = 65'536;
   std::size_t ring_bytes = 32UL * 1024 * 1024;
   std::size_t replay_page_size = 500;  // The most events or rows that one query of a replay reads.
-  // The assumed cost of replaying one account's events with a query of its own. The unit is one row of the
-  // scan that resuming watches can share. The hub uses this figure to choose between an individual replay and
-  // the shared scan.
+  // The hub replays missed events either with a separate query for one account, or with a scan that many
+  // resuming watches share. To choose between them, it assumes that a separate query costs as much as
+  // scanning this many rows.
   std::size_t individual_replay_cost_rows = 2'000;
   std::chrono::milliseconds heartbeat_interval{2000};
   // The most typing notices that may wait for delivery. Further notices are dropped.

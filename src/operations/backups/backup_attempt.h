@@ -25,11 +25,11 @@ struct BackupAttempt {
 // The error is a message for the operator.
 using BackupAttemptResult = std::expected<GoodBackup, std::string>;
 
-// Writes and verifies one scheduled backup, prunes the repository, and collects garbage if any is likely.
-// Failures are handled as follows:
+// Writes and verifies one scheduled backup, and prunes the repository. Then collects garbage if the
+// repository is likely to have any. Failures are handled as follows:
 // - If only the pruning fails, the attempt succeeds with a warning.
-// - If the write fails for lack of disk space, the repository is still pruned and its garbage is collected,
-//   unless the full disk is the data disk and the repository is in S3.
+// - If the write fails because a disk is full, and the repository may be on that disk, the attempt still
+//   prunes the repository and collects its garbage.
 // - After a failure without pruning, the new objects stay in the repository for the next attempt to use.
 [[nodiscard]] BackupAttemptResult run_backup_attempt(const BackupAttempt& attempt,
                                                      const std::stop_token& stop);

@@ -13,9 +13,10 @@ namespace parley::operations {
 // Shortens a message or a path for the record, and makes it valid UTF-8, which the API requires.
 [[nodiscard]] std::string recordable_text(const std::string& text);
 
-// Makes `record` belong to the cluster `cluster_id`. A restored cluster finds the original cluster's record
-// in its state, including the backup lease under which that very backup was made. In that case, this function
-// adds the original cluster to `predecessors`, keeps `origin`, and resets all other fields.
+// Makes `record` belong to the cluster `cluster_id`. A cluster that was restored from a backup finds the
+// original cluster's record in its state, including the backup lease under which the backup was made. In that
+// case, this function adds the original cluster to `predecessors`, keeps `origin`, and resets all other
+// fields.
 void adopt_record(BackupRecord& record, const base::ClusterId& cluster_id);
 
 // Returns when the next backup attempt is due, which is at most one interval and a minute from now.

@@ -36,8 +36,9 @@ bool was_recipient_removed(const RotationRecord& rotation, const std::set<base::
 // Returns the members that keep the current phase from ending:
 // - members that have not completed the phase;
 // - if a recipient of the new CA was removed, also all members that are not recipients.
-// The removed machine has the new CA's key, so a second rotation must follow this one. A member that is not a
-// recipient may be that machine under a new id, and must not receive the key of the second rotation.
+// A removed recipient still has the new CA's key, so a second rotation must follow this one. A member that is
+// not a recipient may be the removed machine under a new id. Waiting for that member delays the second
+// rotation, so that the member does not receive the second key.
 std::vector<base::NodeId> awaited_members(const RotationRecord& rotation,
                                           const std::set<base::NodeId>& members) {
   std::vector<base::NodeId> awaited;

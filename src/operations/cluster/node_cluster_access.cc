@@ -83,8 +83,8 @@ void NodeClusterAccess::stop() {
 
 node::NodeStatus NodeClusterAccess::status() const { return node_.status(); }
 
-// The cluster's estimate of the time is the median of the voters' clocks, once that is known. So one node
-// with a wrong clock does not renew certificates or prune backups at the wrong time.
+// Returns the median of the voters' clocks, or this node's own time while that median is unknown. The median
+// keeps one node with a wrong clock from renewing certificates or pruning backups at the wrong time.
 std::int64_t NodeClusterAccess::now_unix_s() const { return node_.server_time_unix_ms() / 1000; }
 
 base::Result<void> NodeClusterAccess::visit_state(node::ReadMode mode,
@@ -155,8 +155,8 @@ base::Result<base::NodeId> NodeClusterAccess::highest_node_id() {
 }
 
 // Fails unless all members support cluster records, because a WriteRecord command in the log would stop a
-// member of an older release (rule 19). If the state is already in the format that introduced records, all
-// members have supported that format, including those that are unreachable now.
+// member of an older release (rule 19). A state reaches a format only after all members have reported support
+// for it. So the check also passes if the state's format has records, even if a member is unreachable now.
 base::Result<void> NodeClusterAccess::check_records_supported() {
   constexpr chat::StateFormat kNeeded = chat::WriteRecord::kSinceFormat;
   if (node_.status().newest_common_command >= chat::newest_command_of(kNeeded)) {

@@ -225,8 +225,8 @@ base::Result<void> FileMover::copy_out(const ChunkStore& store, const base::Refe
     return std::unexpected(data.error());
   }
   if (!chunk.is_stored) {
-    // The upload is unfinished. If the uploader later stores the chunk only on the nodes, the nodes upload
-    // the chunk to the store before they delete their copies.
+    // Skip the chunk, because its file is still being uploaded. If the chunk later arrives only on the nodes,
+    // they copy it to the file store before they delete their own copies.
     return {};
   }
   if (local.error().code != base::Code::data_loss) {

@@ -27,8 +27,8 @@ class ForkGuard {
  public:
   // The time between two checks for foreign claims, and between two claims of a busy cluster.
   static constexpr std::chrono::seconds kClaimInterval{20};
-  // The time between a claim and the deletions that follow it. It lets an idle history notice the claim, and
-  // respond with one of its own.
+  // The time between a claim and the deletions that follow it. If the cluster has forked and the other copy
+  // is idle, that copy has this long to notice the claim and make its own.
   static constexpr std::chrono::seconds kResponseTime{45};
   // The number of claims that the record keeps. A delayed PUT request can write a claim to the store after
   // the record has dropped it. Claims are numbered, so a claim that is at least kRecordedClaims behind the
@@ -44,9 +44,9 @@ class ForkGuard {
 
   // Makes has_waited() begin again with a new claim.
   void restart_wait() { waiting_since_.reset(); }
-  // Returns whether kResponseTime has passed without a foreign claim since the wait began. If no wait has
-  // begun, as after restart_wait(), the call makes a claim and begins the wait. While has_found_fork() is
-  // true, the call returns false and makes no claim.
+  // Returns whether a wait has lasted kResponseTime without a foreign claim. The first call, also after
+  // restart_wait(), makes a claim and begins the wait. While has_found_fork() is true, the call returns false
+  // and makes no claim.
   [[nodiscard]] base::Result<bool> has_waited(const ChunkStore& store);
   // Returns whether the store has no foreign claim now. Before it deletes objects, the caller must get true
   // from has_waited(), then list the objects, and then get true from this method.

@@ -1,7 +1,8 @@
 // GarbageCollector deletes the objects in the file store that no file uses (docs/protocol.md, rule 24). A
-// pass visits every bucket of chunk hashes once, in several steps. In the phase `emptying`, every object up
-// to the state's current position counts as unused. Nothing is deleted while a member may be making a backup,
-// or before ForkGuard has found that no copy of the cluster shares the store's folder.
+// pass takes several steps, and visits each of the 256 buckets of chunk hashes once. In a move's phase
+// `emptying`, every object counts as unused once the state has reached the log position in the object's name.
+// Nothing is deleted while a member may be making a backup, or before ForkGuard has found that no copy of the
+// cluster shares the store's folder.
 //
 // Used on the thread of the FileMover, which decides when a pass begins. delete_unused_objects() blocks.
 #pragma once

@@ -50,8 +50,8 @@ base::Result<void> StoreCheck::check_next_bucket(const ChunkStore& store,
     }
     ++report_.blobs;
     const auto object = newest_object(*objects, chunk->hash);
-    // A chunk that the store lacks is not missing if a node has it, because a node deletes its copy only
-    // after it has secured the chunk.
+    // Count a chunk as missing only if neither the store nor any node has it. A node's copy is enough,
+    // because the node secures the chunk in the store before it deletes that copy.
     if ((!object || object->size_bytes != chunk->size_bytes) && !cluster_.get_from_nodes(chunk->hash)) {
       ++report_.missing;
       if (report_.not_found.size() < blobs::kMaxNotFound) {

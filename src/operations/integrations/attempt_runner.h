@@ -49,7 +49,7 @@ class AttemptRunner {
   AttemptRunner(const AttemptRunner&) = delete;
   AttemptRunner& operator=(const AttemptRunner&) = delete;
 
-  // Starts the attempts. Blocks while it reads from the state what they must send, but does not wait for any
+  // Starts the attempts. Blocks while it reads their messages from the state, but does not wait for any
   // response. take_finished() returns the outcomes.
   void start(const std::vector<delivery::Attempt>& attempts);
   // Processes the responses that have arrived, and returns the attempts that have finished since the last

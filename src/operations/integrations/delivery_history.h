@@ -1,6 +1,7 @@
-// DeliveryHistory keeps the recent deliveries that this node has received or sent, so that admins can see why
-// a hook or a push fails. The entries are in memory only and are not replicated: a refused payload must not
-// change the state, and a failing receiver must not fill the log. collect() therefore asks all members.
+// DeliveryHistory holds this node's recent outgoing calls, failed pushes and received hook posts, so that
+// admins can see why a hook or a push fails. The entries are not replicated, because a refused post must not
+// change the state, and a failing receiver must not fill the log. Each node keeps its entries in memory, so
+// collect() asks all members.
 //
 // Thread-safe. Only collect() blocks. The object must outlive the ClusterAccess's threads, which call it.
 #pragma once

@@ -254,8 +254,8 @@ base::Result<void> KeyStore::repair() {
   if (!stored || !stored->keys) {
     return stored ? base::Result<void>() : std::unexpected(stored.error());
   }
-  // If the keys came from the restore copy, write them back to their own record. Any node may do this, not
-  // just the leader, because it may be the only node that has the backup key.
+  // If the keys came from the restore copy, write them back to their own record. Any node may do this,
+  // because a follower may be the only node that has the backup key.
   if (stored->is_from_copy) {
     auto written = write(*stored->keys, stored->version);
     if (written) {

@@ -52,10 +52,10 @@ class KeyStore final : public Task {
   // Replaces keys that get() cannot decrypt with new ones, and returns whether it did. Does nothing during a
   // CA rotation, in which the nodes do not all have the same cluster keys.
   [[nodiscard]] base::Result<bool> replace_if_unreadable();
-  // Makes sure that this node's backup key decrypts the restore copy to the current keys. Does nothing if
-  // this node has no backup key, or if the keys are absent or unreadable. Call this before a backup copies
-  // the state, because the leader may not have updated the restore copy yet, or may lack this node's backup
-  // key.
+  // Makes sure that the restore copy holds the current keys, encrypted with this node's backup key. Does
+  // nothing if this node has no backup key, or if the keys are absent or unreadable. Call this before a
+  // backup copies the state, because the leader may not have updated the restore copy yet, or may lack this
+  // node's backup key.
   [[nodiscard]] base::Result<void> prepare_for_backup();
 
   [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& stop) override;

@@ -27,8 +27,9 @@ void write_with_new_id(node::ChatNode& node, Command command, std::int64_t reque
 
 // Writes `command` with a new request id, which contains the current time. After a clock has jumped, the
 // state machine may refuse the id as too old or too new, and report a time that it would accept. This
-// function then retries once, with another id that contains the reported time. The two ids differ, so
-// applying `command` twice must be harmless.
+// function then retries once, with another id that contains the reported time. Such a refusal does not prove
+// that the first write had no effect (rule 6), so use this function only for a command that is safe to apply
+// twice.
 template <class Command>
 void write_repeatable(node::ChatNode& node, const Command& command, node::WriteCallback done) {
   auto on_result = [&node, command,

@@ -293,8 +293,9 @@ void handle_invalid_order(StepContext& context, const acme::Order& order) {
 void switch_server(StepContext& context) {
   State& state = context.state;
   const std::string& directory_url = context.situation.settings.directory_url;
-  // Switch only once all responding nodes name the new server, unless a certificate is due now. Otherwise
-  // each change of leader could switch back and forth while the operator changes the setting node by node.
+  // Switch only once all responding nodes have the new ACME server in their settings, unless a certificate is
+  // due now. Otherwise each change of leader could switch servers back and forth while the operator changes
+  // the setting node by node.
   const bool can_wait = renewal_time(state, context.situation) > context.situation.now_unix_s;
   if (can_wait && !context.survey().all_use(directory_url)) {
     context.wait_s = 10;

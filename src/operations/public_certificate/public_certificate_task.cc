@@ -161,8 +161,9 @@ bool PublicCertificateTask::save(const State& state, const public_certificate::V
     save_error_.clear();
     return written.has_value();
   }
-  // The State could not be saved, so its backoff cannot slow down the requests to the ACME server. Pause this
-  // node instead. If it has sent such requests, the pause doubles with each failed save, up to a limit.
+  // The failed save has lost `state.backoff`, which would slow down the requests to the ACME server. Pause
+  // this node's task instead. If the task has contacted that server, the pause doubles with each failed save,
+  // up to a limit.
   constexpr unsigned kMaxDoublings = 8;
   const bool has_sent_requests = session_.directory.has_value() || !state.backoff.error.empty();
   pause(has_sent_requests ? std::int64_t{1} << std::min(failed_saves_++, kMaxDoublings) : 1);

@@ -1,7 +1,7 @@
-// PublicCertificateTask obtains and renews the cluster's public certificate through ACME. On every node, it
-// installs the certificate and the answer to the current challenge. On one node, normally the leader (see
-// is_responsible() in node_survey.h), it also performs the step that is due, and saves the result. See
-// README.md in this folder.
+// PublicCertificateTask obtains and renews the cluster's public certificate through ACME. That work is
+// divided into steps, such as creating an order. One node, normally the leader (see is_responsible() in
+// node_survey.h), performs the step that is due, and saves the result. On every node, the task installs the
+// certificate and the answer to the current challenge. See README.md in this folder.
 //
 // One thread calls run_once(). status() is thread-safe.
 #pragma once
@@ -64,8 +64,8 @@ class PublicCertificateTask final : public Task {
   outbound::Sender& sender_;
   public_certificate::Installer installer_;
 
-  // These fields hold this node's ACME session, its pauses and its failures to save. They are not replicated,
-  // because another node that becomes the leader can continue without them.
+  // These fields hold this node's ACME session, the timing of its steps, and its failures to save an order's
+  // progress. They are not replicated, because a new leader can continue without them.
   acme::Session session_;
   std::int64_t paused_unix_s_ = 0;
   std::int64_t pause_end_unix_s_ = 0;

@@ -75,7 +75,7 @@ struct RateHistory {
   std::vector<std::int64_t> failed_validations_unix_s;
   std::vector<std::int64_t> certificates_unix_s;
   // The validity period of the newest certificate. The task limits how many certificates it orders per week.
-  // If certificates expire in less than a week, it allows that many per validity period instead, so that
+  // If the validity period is shorter than a week, the limit applies per validity period instead, so that
   // renewals are not blocked.
   std::int64_t last_lifetime_s = 0;
   bool operator==(const RateHistory&) const = default;

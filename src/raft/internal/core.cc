@@ -42,7 +42,8 @@ bool check_term(CoreState& state, const Message& message, const Body& body) {
   } else if (message.term > state.term()) {
     if constexpr (is_one_of<Body, PreVoteResponse>) {
       // Drop a granted pre-vote from a voter in a newer term. A voter grants a pre-vote only for a term above
-      // its own, so this grant cannot answer this node's current request.
+      // its own. This node asks only for its own term plus one, so the grant cannot answer its current
+      // request.
       if (body.granted) return false;
     }
     if constexpr (is_one_of<Body, VoteRequest>) {

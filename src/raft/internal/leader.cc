@@ -64,16 +64,16 @@ void replicate_with_commit_notice(CoreState& state) {
 }
 
 // Called when a configuration in which this leader is not a voter has been committed (Raft thesis 4.2.2). The
-// leader sends the commit index to all peers, asks a voter that has the whole log to campaign if there is
-// one, and becomes a follower.
+// leader sends the commit index to all peers. If a voter has the whole log, the leader asks that voter to
+// campaign. The leader then becomes a follower.
 void step_down_after_removal(CoreState& state, const Leader& leader) {
   replicate_with_commit_notice(state);
   hand_over_without_waiting(state, leader);
   become_follower(state, state.term(), std::nullopt);
 }
 
-// Once the newest configuration is committed, drops the removed peers, and then leaves a joint configuration
-// or steps down if the configuration calls for it.
+// Once the newest configuration is committed, drops the removed peers. Then leaves a joint configuration that
+// ends by itself, or steps down if the configuration is not joint and this node is no longer a voter.
 void after_commit(CoreState& state, Leader& leader) {
   if (has_uncommitted_change(state)) return;
   if (std::ranges::any_of(leader.peers, &Progress::leaving)) {

@@ -324,8 +324,8 @@ std::optional<Decision> MembershipPolicy::decide_membership_change(const Status&
 // Decides whether this leader should hand over to a better node. A node is "sound" if it has enough free disk
 // space and an intact state (see Candidacy).
 //   - A leader that is not sound hands over to a peer that has reported being sound. Without an explicit
-//     report, unsound nodes would pass leadership around in a circle. A peer that has lost leadership before
-//     must first stay healthy for a while.
+//     report, unsound nodes would pass leadership around in a circle. If the peer has lost leadership in the
+//     past, it must first stay healthy for a while.
 //   - A sound leader that an operator chose keeps leading.
 //   - Any other sound leader hands over to a voter with a higher priority that has been healthy for long
 //     enough.

@@ -5,8 +5,8 @@
 // whose attempt fails retries with exponential backoff, because the others may not have noticed yet that the
 // leader is gone.
 //
-// Core works without this class, which is passive: its owner calls Core::campaign(). Used only on the
-// core's thread.
+// RankedCampaign is optional and passive. The code that owns it must call Core::campaign() when a campaign is
+// due. Used only on the core's thread.
 #pragma once
 
 #include <cstdint>

@@ -17,10 +17,10 @@ std::vector<PeerStatus> active_voters(const Status& status) {
 
 }  // namespace
 
-// Tries one handover per `timeout_ticks`, each to another active voter, because a target that has not taken
-// over by then may be unhealthy itself. When all active voters have been tried:
-//   - If any voter's log has grown meanwhile (see has_advanced()), all voters are tried again, because this
-//     node may be the only one with the entries that this voter still lacks.
+// Tries to hand over to one active voter after another. Each voter gets `timeout_ticks` to take over, because
+// a voter that needs longer may be unhealthy itself. When all active voters have been tried:
+//   - If the log of some voter has grown meanwhile (see has_advanced()), all voters are tried again. That
+//     voter is catching up, and this node may be the only one with the entries that the voter still lacks.
 //   - Otherwise this node steps down and leaves the election to the others.
 std::optional<std::optional<Member>> StepDownProcedure::next(const Status& status, std::uint64_t now_ticks,
                                                              std::uint64_t timeout_ticks,

@@ -61,8 +61,9 @@ bool removes_other_member(const node::AdminOperation& operation, const node::Nod
 //
 // A removal's outcome is unknown if the leader changes meanwhile. That is common, because a leader that
 // removes itself loses its connections, often before it has responded. The node that received the operator's
-// call therefore repeats the removal once, unless it is itself being removed. The next leader then either
-// carries it out, or reports that the node is not a member, which shows that the first attempt succeeded.
+// call therefore repeats the removal once, unless that node is the removal's target. The next leader then
+// either removes the target, or reports that the target is not a member, which shows that the first attempt
+// succeeded.
 template <class Request, class Response>
 class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCall<Request, Response>> {
  public:
@@ -193,8 +194,9 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
     }
   }
 
-  // Responds to a repeated removal whose first attempt turned out to have succeeded. The position of the
-  // removal's entry was lost with the response. A linearizable read yields a position at or after that entry.
+  // Responds to a repeated removal whose first attempt turned out to have succeeded. That attempt's response
+  // was lost, so the position of the removal's entry is unknown. Report the position of a linearizable read
+  // instead, which is at or after that entry.
   void report_completed_removal() {
     call_->node().read(node::ReadMode::linearizable, call_->deadline(),
                        [self = this->shared_from_this()](const base::Result<chat::Reader*>& reader,

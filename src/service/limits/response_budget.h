@@ -3,15 +3,15 @@
 // Responses to writes are also counted separately, and a write is refused only if that separate count reaches
 // the limit. Unread responses to reads and streams therefore cannot block other clients' writes.
 //
-// Apart from the output buffers of blocked HTTP/2 connections, which are always charged, the total is limited
-// to the sum of these four amounts:
+// The output buffer of a blocked HTTP/2 connection counts against the budget, but is never refused. Apart
+// from those buffers, the total is limited to the sum of these four amounts:
 //
 // - The budget, `max_bytes`. A response to a read is discarded if it does not fit.
 // - A reserve of 256 MiB for streams. Until the reserve is used up, each stream may hold 20 KiB of queued
 //   responses and another 20 KiB that are being written to its socket.
 // - 2 KiB for each stream (1 KiB queued and 1 KiB being written). A stream may always hold this much, so that
 //   heartbeats and short events still reach the clients that keep reading.
-// - Another `max_bytes` for writes, plus the responses to writes that were in progress when that ran out.
+// - Another `max_bytes` for writes, plus the responses to the writes in progress when this limit is reached.
 //
 // A ResponseCharge travels with the bytes that it accounts for, and releases them when they have been written
 // or discarded. ResponseBudget is thread-safe, and its charges keep it alive.

@@ -40,8 +40,8 @@ const chat::StoredFactor* find_totp(const chat::LoginMethods& methods) {
 }
 
 // Returns true if `passkey` may be used on `origin`. A passkey works on the origin on which it was created.
-// It also works on that host with the port of any node's web address, because the nodes of a cluster on one
-// machine differ only in their ports.
+// It also works if `origin` differs only in its port, and a node's web address has that port. This is needed
+// because the nodes of a cluster on one machine differ only in their ports.
 bool is_origin_of_passkey(chat::Reader& reader, const chat::SecondFactor& passkey,
                           const std::string& origin) {
   if (origin == passkey.web_origin) {

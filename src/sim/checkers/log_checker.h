@@ -117,8 +117,8 @@ class LogChecker {
     raft::Term previous_term;
   };
 
-  // Returns the configuration that was in effect at the committed `index`, and all that any node has queued
-  // for its disk at a higher index.
+  // Returns the configuration that was in effect at the committed `index`. Also returns every configuration
+  // with a higher index that any node has queued for its disk.
   [[nodiscard]] std::vector<raft::Configuration> configurations_since(raft::Index index) const;
   void check_entries(const raft::Member& member, const DiskModel& disk, const raft::StorageBatch& batch);
   void check_vote(const raft::Message& message, const DiskModel& disk);

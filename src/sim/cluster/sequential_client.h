@@ -70,8 +70,8 @@ class SequentialClient {
   void repeat_earlier_write();
   void send_until_answered(const MakeCommand& make_command, const OnAnswer& on_answer);
   void compare_state();
-  // Starts a new attempt, after which the responses to earlier ones are ignored. Calls `retry` after `delay`,
-  // unless another attempt has started by then.
+  // Increments `attempt_`, so that the responses to earlier attempts are ignored. Calls `retry` after
+  // `delay`, unless this method has been called again by then.
   void retry_after(Duration delay, std::function<void()> retry);
 
   const std::string name_;

@@ -59,8 +59,8 @@ class FaultyFileSystem final : public wal::FileSystem {
   void clear_faults();
   // Returns true if a fault has fired since the last inject() or fail_next_sync().
   [[nodiscard]] bool has_injected() const;
-  // Returns true if a `power_fails` or `process_ends` fault has fired, and no crash() or kill() has completed
-  // it yet. All operations fail in that period.
+  // Returns true from the moment that a `power_fails` or `process_ends` fault fires until the caller
+  // simulates the matching crash() or kill(). All operations fail in that period.
   [[nodiscard]] bool is_dead() const;
   // Limits the total size of all files.
   void set_capacity_bytes(std::uint64_t capacity_bytes);

@@ -18,8 +18,8 @@ class OldCopyRestorer {
   OldCopyRestorer(SimulatedCluster& cluster, SimulatedOperator& cluster_operator, Rng rng)
       : cluster_(cluster), operator_(cluster_operator), rng_(rng) {}
 
-  // Copies the node's folder now and schedules the restore, which replaces any earlier plan. Returns false if
-  // the node is down or has an empty log, or while needs_quiet_period() is true.
+  // Copies the node's folder now, and schedules a restore of that copy. Cancels any restore that is still
+  // scheduled. Returns false if the node is down or has an empty log, or while needs_quiet_period() is true.
   bool begin(SimulatedNode& node);
   // Returns true while the nemesis must not inject other faults. A node saves the durable positions of its
   // peers only after a delay, so a crash in this period could erase the evidence of the rollback.

@@ -118,7 +118,7 @@ raft::MembershipPolicyLimits policy_limits_for(const SeedFeatures& features) {
   return limits;
 }
 
-// Returns the log retention for a run. Half of the seeds that purge often keep the default size limits, so
+// Returns the log retention for a run. Half of the seeds with `purges_often` use the default size limits, so
 // that only purge rounds compact their logs.
 node::LogRetention draw_retention(std::uint64_t seed) {
   if (!features_of(seed).purges_often) {

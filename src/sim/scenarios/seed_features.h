@@ -45,8 +45,8 @@ struct SeedFeatures {
 
 [[nodiscard]] constexpr SeedFeatures features_of(std::uint64_t seed) {
   const bool is_frozen = seed <= kLastFrozenSeed;
-  // A third of the seeds have five nodes. Among the frozen seeds, the seeds with five nodes are exactly those
-  // that upload files. Among the later seeds, both sizes run with and without uploads.
+  // A third of the seeds have five nodes. Up to kLastFrozenSeed, the seeds with five nodes are exactly those
+  // that upload files. Among the later seeds, both cluster sizes run with and without uploads.
   const bool has_five_nodes = (is_frozen ? seed : seed / 3) % 3 == 0;
   return {.default_node_count = has_five_nodes ? 5U : 3U,
           .changes_members = seed % 2 == 0,

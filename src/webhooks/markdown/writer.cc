@@ -48,8 +48,9 @@ std::string_view cut_at_boundary(std::string_view text, std::size_t max_bytes) {
 
 std::size_t least_rendered_bytes(const Span& span) { return std::max(span.text.size(), span.url.size()); }
 
-// Returns the beginning of `spans`, with at most `max_bytes` of text. The last span may be cut short. A link
-// or a mention is dropped instead, because a part of one would lead somewhere else.
+// Returns the beginning of `spans`, with at most `max_bytes` of text. The first span that does not fit is cut
+// short. If that span is a link or a mention, it is dropped instead, because cutting it would change its
+// target.
 std::vector<Span> first_spans(std::span<const Span> spans, std::size_t max_bytes) {
   std::vector<Span> kept;
   for (const Span& span : spans) {

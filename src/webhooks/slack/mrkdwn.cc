@@ -66,8 +66,8 @@ std::string decode_code(std::string_view code) {
   return decode_entities(unwrapped);
 }
 
-// Whether the character that `line[at]` belongs to is a space or punctuation, or the line has ended. Of the
-// characters outside ASCII, this recognizes general and CJK punctuation, the no-break space and emoji.
+// Whether `at` is past the end of the line, or is a byte of a space or a punctuation character. Outside
+// ASCII, this accepts Unicode's General Punctuation, CJK punctuation, the no-break space, symbols and emoji.
 bool is_word_boundary(std::string_view line, std::size_t at) {
   if (at >= line.size()) {
     return true;

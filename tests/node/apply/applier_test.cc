@@ -359,9 +359,10 @@ TEST_F(ApplierTest, RestoredStateCatchesUpWithoutPublishingEventsTwice) {
   EXPECT_EQ(ports_.event_positions, each_once);
 }
 
-// A transaction can reach its entry limit in the middle of a batch. Suppose that it holds a logout, followed
-// by a message to that account. If the commit came before the events were published, a watch could replay the
-// message from the state without knowing that its session had ended.
+// A transaction can reach its entry limit in the middle of a batch. Suppose that the transaction holds an
+// account's logout, followed by a message to that account. If the commit came before the events were
+// published, a watch of the logged-out session would still be open, and could replay the message from the
+// state.
 TEST_F(ApplierTest, PublishesEventsBeforeCommittingFullTransaction) {
   limits_.max_transaction_entries = 8;
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
@@ -422,8 +423,8 @@ TEST_F(ApplierTest, DivergedStateStaysUnusedUntilReplaced) {
   EXPECT_THAT(ports_.failure_reason, IsEmpty());
 }
 
-// The hashes of the other nodes can arrive so late that this node has installed a snapshot, and has hashed
-// the new state for a later comparison, before it learns that the old state had diverged.
+// This node installs a snapshot, and hashes the new state for a later comparison. Only then do the other
+// nodes' hashes for the earlier comparison arrive, and show that the old state had diverged.
 TEST_F(ApplierTest, LateVerdictOnReplacedStateDoesNotDiscardNewState) {
   append(chat::CompareStates{});
   append(chat::CompareStates{});
@@ -506,8 +507,9 @@ TEST_F(ApplierTest, KeepsOnlyOldestAndNewestProbeWhileStateLags) {
   }
 }
 
-// A copy of the state advances only between transactions, so the Applier commits the open transaction early.
-// Each entry in the transaction postpones that commit, so that a busy node spends less time on copying.
+// A copy of the state advances only between transactions, so during a copy the Applier commits early.
+// Frequent commits would slow a busy node, so the Applier first waits 250 microseconds for each entry in the
+// transaction.
 TEST_F(ApplierTest, CopyOfStateCommitsOpenTransactionAfterDelayForEachEntry) {
   limits_.max_transaction_age = 1s;
   start(true, 0);

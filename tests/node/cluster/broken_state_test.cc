@@ -326,8 +326,8 @@ TEST_F(BrokenState, WatchEndsEvenIfItsLogoutWasRolledBackAndReplayed) {
   EXPECT_EQ(sink->events(), 0);
 }
 
-// Watches on a node with a failed state keep receiving heartbeats, which report a growing age. That includes
-// a watch that is waiting for a position which the node has not reached.
+// Watches on a node with a failed state keep receiving heartbeats, which report that the state is ever more
+// out of date. Even a watch that waits for a position which the node has not reached receives them.
 TEST_F(BrokenState, WatchHeartbeatsReportGrowingAgeWhileStateIsFull) {
   class AgeSink final : public WatchSink {
    public:

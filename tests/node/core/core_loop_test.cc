@@ -607,9 +607,10 @@ TEST_F(SingleNodeCoreLoopTest, ResubmitsEntriesAndReadsInOrderAfterApplyQueueWas
   expect_writes_applied(kWrites + 1);
 }
 
-// Everything that has an expiry must eventually expire, such as the stored results in scenario J16 of
-// tests/scenarios.md. Cluster time that no entry records is lost when the leader changes. An idle cluster has
-// no other entries, so the leader must propose a Tick every hour while anything is waiting to expire.
+// Expiries, such as those of stored results (scenario J16 in tests/scenarios.md), are measured in cluster
+// time. A change of leader loses the cluster time that has passed since the last entry, so in an idle cluster
+// nothing might ever expire. The leader must therefore record the time with a Tick every hour while anything
+// is waiting to expire.
 TEST_F(SingleNodeCoreLoopTest, IdleLeaderLogsClusterTimeHourlyWhileExpiryIsPending) {
   ASSERT_GT(applied_at_start_, 0U) << "the node is the leader";
   now_ += std::chrono::hours(3);

@@ -100,8 +100,9 @@ TEST(ClusterClock, J16OfTwoClocksUsesLowerUnlessFarBehindLog) {
   EXPECT_EQ(ahead.make_timestamp(at_ms(0)).wall_unix_ms, kToday_ms + 1000);
 }
 
-// The voter's second heartbeat response is delayed more than its first, so its correct clock appears to be a
-// few milliseconds behind the log. That must not make the leader use its own clock, which is a year ahead.
+// The voter's clock is correct, but its second heartbeat response is delayed more than its first. Its time
+// therefore appears a few milliseconds earlier than the log's last timestamp. That must not make the leader
+// use its own clock, which is a year ahead.
 TEST(ClusterClock, J16LateResponseDoesNotSelectClockOneYearAhead) {
   ClusterClock clock({});
   clock.record_own_wall_time(kToday_ms + kYear_ms, at_ms(0));

@@ -95,8 +95,8 @@ class InMemoryTransport final : public Transport {
   std::map<base::NodeId, Link> links_;
 
   // Only the transport's thread uses the next two members. `dials_` holds when and at which address to dial
-  // each peer next. Its key is the peer's id, plus its first address if the peer has no id. `admitted_` holds
-  // the identity of each endpoint whose Hello was accepted.
+  // each peer next. The key is (id, "") for a peer whose id is known, and otherwise (none, first address).
+  // `admitted_` holds the identity of each endpoint whose Hello was accepted.
   std::map<std::pair<base::NodeId, std::string>, Dial> dials_;
   std::map<EndpointPtr, PeerIdentity> admitted_;
   std::jthread thread_;

@@ -132,8 +132,8 @@ TEST_F(WatchTest, ResumesFromStateOfRestartedNode) {
 
 // The restarted node fails to open its state at first, and succeeds at a later attempt. The test sets a low
 // limit on unapplied bytes, so before that attempt Raft has passed only the first few entries of the log to
-// the applier. The state already contains many more. The applier skips those entries, so their events never
-// enter the event ring, and the watch must replay them from the state.
+// the applier. The state already contains many later entries. The applier skips these later entries, so their
+// events never enter the event ring, and the watch must replay the events from the state.
 TEST_F(WatchTest, ReplaysEventsFromStateThatWasOpenedLate) {
   start_cluster(1, [](ReplicaOptions& options) {
     options.limits.flow.max_unapplied_bytes = 1000;

@@ -28,8 +28,8 @@ COMPOSE_UP, COMPOSE_DOWN, BUILD_IMAGE = (script.split() for script in shell_bloc
 class Containers(ProgramTest):
     def setUp(self) -> None:
         super().setUp()
-        # These settings let the test itself run in a container. By default, podman uses crun, which needs cgroups
-        # version 2, and asks for a million file descriptors.
+        # These settings let the test itself run in a container. By default, podman asks for a million file descriptors,
+        # and uses the runtime crun, which needs cgroups version 2.
         settings = self.folder / "containers.conf"
         settings.write_text('[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n[engine]\nruntime = "runc"\n')
         self.enterContext(mock.patch.dict(os.environ, CONTAINERS_CONF=str(settings)))

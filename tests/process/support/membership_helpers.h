@@ -23,8 +23,9 @@ void wait_until_voter(Cluster& cluster, int node, std::chrono::minutes limit = s
 void wipe_and_restart(Cluster& cluster, int node);
 
 // Runs `parley cluster <words>` through the admin socket of `node`, and retries for up to a minute while the
-// command fails. The command must succeed and print `expected_output`. As an exception, after an attempt with
-// an unknown outcome, an error that shows that the addition or removal has already happened is also accepted.
+// command fails. The command must succeed and print `expected_output`. However, an attempt with an unknown
+// outcome may already have added or removed the node. A later attempt may then fail with an error that says
+// so, and that counts as success.
 void run_admin_operation(const Cluster& cluster, int node, std::vector<std::string> words,
                          const std::string& expected_output);
 

@@ -17,8 +17,8 @@ export class SkippingClock {
   constructor() {
     if (!existsSync(kLibrary))
       throw new Error(`${kLibrary} does not exist; build the target parley_fault_preload`);
-    // Start with a skip of 1 ms. While the value is zero, the library leaves waits on the monotonic clock alone, so a
-    // later skip would not end them.
+    // Start with a skip of 1 ms. While the skip is zero, the library does not intercept waits on the monotonic clock,
+    // so a later skip could not end a wait that has already begun.
     this.control.writeBigInt64LE(1n, kSkippedOffset);
     writeFileSync(this.file, this.control);
   }

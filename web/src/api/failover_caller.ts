@@ -186,8 +186,9 @@ export class FailoverCaller {
     }
   }
 
-  // Probes the nodes in parallel, and returns the first that responds, or null. If `leaderless` lists nodes
-  // that have reported NO_LEADER, those nodes are skipped, and so is any node whose status is not writable.
+  // Probes the nodes in parallel, and returns the first that responds, or null. Skips the nodes in
+  // `leaderless`, which have reported NO_LEADER. If that set is not empty, also skips any node whose status
+  // is not writable.
   async #findLiveNode(leaderless: ReadonlySet<string>): Promise<string | null> {
     const found = new AbortController();
     const probes = this.nodes

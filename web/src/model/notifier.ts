@@ -164,7 +164,7 @@ export class Notifier {
       const isForMe = threadIdOf(message) !== 0n || message.details?.replyTo?.senderId === account;
       const isWanted = level === 'all' || (level === 'mentions' && isForMe);
       if (!isWanted || !unread.peek().get(id)) return undefined;
-      // For a thread-only reply, give the same reason as for an activity item, so that a click on the
+      // Return 'activity' for a thread-only reply, although it has no activity item, so that a click on the
       // notification opens the reply's thread.
       return message.details?.threadOnly ? 'activity' : 'conversation';
     }

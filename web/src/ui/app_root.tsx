@@ -104,8 +104,8 @@ function useWindowEvents(): void {
     document.addEventListener('keydown', keys, { signal });
     for (const type of ['paste', 'dragover', 'drop'] as const)
       document.addEventListener(type, files, { signal });
-    // Start to download the code that shows a conversation at the first pointer or key event, because the
-    // user opens a conversation in nearly every visit.
+    // The user opens a conversation in nearly every visit. So at the first pointer or key event, start to download the
+    // code that shows conversations.
     for (const type of ['pointermove', 'pointerdown', 'keydown'])
       document.addEventListener(type, () => void conversationPart.load(), { signal, once: true });
     // Make the browser warn before the user leaves while files or messages are not yet saved in the outbox.

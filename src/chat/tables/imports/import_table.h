@@ -55,9 +55,9 @@ class ImportTable {
   [[nodiscard]] Position end_of_imports(Position applied);
 
  private:
-  // The last inserted key and the greatest stored key of the scope that most recently received a message key.
-  // The cache cannot become stale, because message keys are never deleted, and the rollback of a transaction
-  // clears the cache.
+  // Caches two import keys of messages: the key that was inserted last, and the greatest stored key in the
+  // same scope. The cache cannot become stale, because the keys of messages are never deleted, and the
+  // rollback of a transaction clears the cache.
   struct MessageKeyCache {
     ImportScope scope;
     std::string last_inserted;

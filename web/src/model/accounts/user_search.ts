@@ -108,8 +108,8 @@ export class AccountNameSearch implements PeopleSearch {
 }
 
 // Searches for users by account name with AccountNameSearch, and adds the matches by display name from the API method
-// FindPeople. FindPeople alone is not enough: it supports neither globs nor other spellings, does not rank prefix
-// matches first, and is missing on older nodes.
+// FindPeople. FindPeople alone is not enough: it supports no globs, does not try other spellings of a name (such as
+// "juerg" for "Jürg"), does not rank prefix matches first, and is missing on older nodes.
 export class UserSearch implements PeopleSearch {
   readonly #byAccount: AccountNameSearch;
   readonly #returnedIds = new Set<bigint>();

@@ -1,6 +1,6 @@
 // Implements the `Activity` interface. The model holds all of the user's unread activity items, and derives
-// the unread counts and the unread state of messages from them. It also keeps the activity lists that the
-// views have opened up to date.
+// the unread counts and the unread state of messages from them. It also updates the activity lists that the
+// views have opened.
 import { computed, effect } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';

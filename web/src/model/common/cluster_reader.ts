@@ -62,7 +62,7 @@ export class ClusterReader {
 }
 
 // The result of loading a list. If `isComplete` is false, the list must be loaded again: either some events
-// after `position` were missing or could not be applied, or the list has rejected the response.
+// after `position` were missing or could not be applied, or the response was discarded as outdated.
 export interface LoadResult {
   readonly position: bigint;
   readonly isComplete: boolean;

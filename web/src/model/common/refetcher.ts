@@ -57,14 +57,14 @@ export class Refetcher<T> {
   }
 
   // Like `request`, but `position` may be lower than in earlier calls. This is needed after missed events,
-  // because the cluster may have been restored from a backup, which moves its log position back.
+  // because the cluster may have been restored from a backup, and its log positions can then be lower than before.
   restart(position: bigint): Promise<void> {
     this.#notBefore = position;
     return this.request();
   }
 
-  // Returns false if a further page is older than the loaded data. Otherwise records the page's position, so that
-  // older responses are rejected from now on.
+  // Returns false if an additional page was read at an earlier log position than the loaded data. Otherwise records
+  // the page's position, so that responses from earlier positions are rejected from now on.
   acceptPage(source: ResponseSource): boolean {
     if (this.#isOlder(source)) return false;
     this.#lastUsed = source;

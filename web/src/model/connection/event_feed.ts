@@ -141,8 +141,8 @@ export class EventFeed implements WatchHandler {
     return this.#recentFrom === undefined || position >= this.#recentFrom;
   }
 
-  // Whether an event after `position` was delivered but is no longer buffered. A response from that position
-  // would undo the event, and `since(position)` could not restore it.
+  // Whether an event after `position` was delivered but is no longer buffered. Data that a node read at `position`
+  // then lacks that event, and `since(position)` cannot supply it.
   hasDiscardedSince(position: bigint): boolean {
     return position < this.#lastDiscarded;
   }

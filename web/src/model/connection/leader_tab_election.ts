@@ -28,8 +28,8 @@ export type TabMessage =
   | { readonly kind: 'upload'; readonly key: string; readonly sentBytes: number }
   | { readonly kind: 'typing'; readonly notice: TypingNotice }
   | { readonly kind: 'trouble' } // A write failed because the cluster has no leader.
-  // A chat message arrived while the posting tab was in the foreground. The user is looking at the web app,
-  // so the leader tab drops its pending notifications.
+  // The tab that sends this was in the foreground when a chat message arrived. The user is looking at the web
+  // app, so the leader tab drops its pending notifications.
   | { readonly kind: 'in_front' }
   | { readonly kind: 'beat' } // The leader tab's heartbeat. It has no content.
   | { readonly kind: 'left' }; // The leader tab is closing or being suspended.

@@ -1,12 +1,12 @@
 // Decides whether a response may replace a list that is loaded from any node and then updated by events.
 //
-// The guard always accepts the first response, and a response from a different cluster than the last one. It accepts
-// any other response only if that response, together with the buffered events after it, includes every change that the
-// list already shows.
+// The guard always accepts the first response, and a response whose cluster id differs from the previous response's. It
+// accepts any other response only if that response, together with the buffered events after it, includes every change
+// that the list already shows.
 //
-// After a rejection, the caller loads the list again. The list cannot stay outdated, because the guard accepts every
-// "complete" response from an up-to-date node. A response is complete if all events after its position are still
-// buffered and can be applied to it.
+// A response is "complete" if all events after its position are still buffered and can be applied to it. After a
+// rejection the caller loads the list again. The guard accepts every complete response from an up-to-date node, so the
+// list cannot stay outdated.
 import type { WatchResponse } from '../../gen/parley/v1/api_pb';
 import type { LoadResult, ResponseSource } from '../common/cluster_reader';
 import type { EventHistory } from './event_feed';
@@ -29,8 +29,8 @@ export class StaleResponseGuard {
     return this.#clusterId !== undefined;
   }
 
-  // Returns whether the response may replace the list. If so, the caller must replace the list with the
-  // response and the buffered events after it. Otherwise the caller must load the list again.
+  // Returns whether the response may replace the list. If so, the caller must replace the list, and apply the
+  // buffered events that are newer than the response. Otherwise the caller must load the list again.
   accept(response: LoadResult & ResponseSource): boolean {
     if (this.isRollback(response)) return false;
     this.recordLoad(response);
@@ -42,9 +42,9 @@ export class StaleResponseGuard {
     if (!this.isSameCluster(clusterId)) return false;
     if (this.hasUndeliveredChangesAfter(position)) return true;
     if (isComplete) return false;
-    // An incomplete response that is newer than `#currentTo` has changes that the list has missed. Accept it, unless
-    // the list has shown a page that is at least as new, or the feed has discarded a later event, which the list then
-    // cannot reapply.
+    // The response is incomplete, so it is a rollback if it is no newer than `#currentTo`. A newer response has
+    // changes that the list has missed. It is a rollback only if the list has shown a page that is at least as new,
+    // or if the feed has discarded an event after `position`, which the list then cannot reapply.
     return (
       position <= this.#currentTo || position <= this.#highestPage || this.#feed.hasDiscardedSince(position)
     );

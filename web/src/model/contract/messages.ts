@@ -74,7 +74,7 @@ export interface ShownMessage {
   };
   readonly unreadActivity?: boolean; // The message has an unread activity item, even if `unread` is false.
   // For a reply in a thread, the id of the thread's first message. In the thread's own timeline, `replyTo` is
-  // absent unless the reply quotes another message.
+  // omitted if it refers to the first message, so that no quote is shown.
   readonly threadId?: bigint;
   // The reply is not shown in the conversation itself, so a jump to the reply must open its thread.
   readonly threadOnly?: boolean;
@@ -195,9 +195,9 @@ export interface Timeline {
   // `replyTarget` and `editing` are saved per conversation or thread, and survive reloads.
   readonly replyTarget: Signal<QuotedMessage | null>;
   readonly editing: Signal<EditInProgress | null>;
-  // Saves the position at which the conversation next opens in this tab. Pass undefined to clear it if the view
-  // is at the bottom. The position is also cleared while reading is paused and messages are unread, because reopening
-  // there would mark them as read. This is cheap, and may be called after `close`.
+  // Saves the scroll position at which the conversation next opens in this tab. If the view is at the bottom, pass
+  // undefined to clear the position. While reading is paused and messages are unread, any call clears the position,
+  // because reopening at it would mark those messages as read. The call is cheap, and is allowed after `close`.
   saveScrollAnchor(anchor: ScrollAnchor | undefined): void;
   readonly typing: ReadonlySignal<readonly bigint[]>; // The ids of the other accounts that are typing here.
   reportTyping(): void; // Call it at every keystroke. The model throttles the reports.

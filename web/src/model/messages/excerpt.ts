@@ -1,7 +1,6 @@
-// An excerpt is a range of older messages that is not adjacent to the "main window", the MessageWindow that
-// holds the conversation's newest messages. It is opened by a jump, for example to a search result or a
-// quote. It grows in both directions as the user scrolls, and is merged into the main window when the two
-// meet.
+// An excerpt is a range of older messages that is not adjacent to the "main window", the MessageWindow that holds the
+// conversation's newest messages. A jump, for example to a search result or a quote, opens an excerpt. The excerpt
+// grows in both directions as the user scrolls, and is merged into the main window when the two meet.
 import { batch, type Signal } from '@preact/signals';
 
 import type { ListMessagesResponse } from '../../gen/parley/v1/api_pb';

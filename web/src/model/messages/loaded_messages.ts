@@ -25,8 +25,9 @@ export class LoadedMessages {
     () => this.#joinsInRange(),
     ({ position }) => position,
   );
-  // The lowest log position at which the last reload or a later load read a page. If a message up to this position is
-  // missing, it has been deleted or is older than the loaded messages.
+  // Each page is read at some log position. This is the lowest such position among the pages loaded since the last
+  // reload began. So if a message with an id up to this position is not loaded, it has been deleted or is older than
+  // the loaded messages.
   lowestPagePosition = 0n;
   readonly #joins = signal<ReadonlyMap<bigint, JoinNotice>>(new Map());
   readonly #account: bigint;

@@ -226,8 +226,8 @@ export class MessageLoader {
       const beyondId = this.#olderToken === '' ? (end.peek().all[0]?.id ?? 0n) : 0n;
       const page = await this.page({ pageToken: this.#olderToken, pageSize: kPageSize, beyondId });
       if (load !== this.#loads || this.#lifetime.signal.aborted) return;
-      // Drop the page if the user has jumped meanwhile. It may overlap the excerpt with older versions, which
-      // would replace the excerpt's messages in a merge.
+      // Drop the page if the user has jumped meanwhile. The page may hold older versions of the excerpt's
+      // messages, and a merge would replace the newer versions with them.
       if (this.#messages.excerpt.peek()) {
         this.loading.value = null;
         return;

@@ -83,9 +83,9 @@ export class Reading {
   }
 
   // Returns how many more messages must be loaded to reach the first unread one and a few before it.
-  // `newestFirst` holds the messages fetched so far. Returns zero once there are kMaxLoadedUnread of those.
-  // Also returns zero if marking as read is off, because the first unread message is then not a useful place
-  // to open.
+  // `newestFirst` holds the messages fetched so far. Returns zero once it holds kMaxLoadedUnread messages.
+  // Also returns zero if marking as read is off, because opening the timeline at the first unread message is
+  // then not useful.
   missingUnread(newestFirst: readonly Message[]): number {
     if (!this.#isEnabled || newestFirst.length >= kMaxLoadedUnread) return 0;
     const missing = this.#options.unreadCount() - this.#unreadIn(newestFirst).length;
@@ -175,7 +175,7 @@ export class Reading {
 
   #markRead(messages: readonly Message[]): void {
     const { advance } = this.#options;
-    // Until the first load, only the newest cached messages may be on screen. Advancing the read position to
+    // Before the first load, the screen might show just the newest cached messages. Advancing the read position to
     // them would also mark all earlier messages as read, although the user has not seen those.
     if (advance && this.#openedAt === undefined) return;
     const unread = this.#unreadIn(messages);

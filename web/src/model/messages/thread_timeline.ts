@@ -30,9 +30,9 @@ interface ThreadState {
   readonly readUpTo: bigint;
 }
 
-// The source that #loadState() reports when it has no cluster id or log position: in a room's preview, or if
-// the thread's first message was not found. The position is the highest possible, so #accept() never rejects
-// that ThreadState as outdated.
+// The source that #loadState() reports when it has no cluster id or log position: in a room's preview, or if the
+// thread's first message was not found. The position is the highest possible, so #accept() never rejects a result with
+// this source as outdated.
 const kNoSource: ResponseSource = { clusterId: '', position: kMaxPosition };
 
 function withEvent(first: Message, { event }: WatchResponse): Message | undefined {

@@ -99,9 +99,9 @@ export class ConversationTimeline implements Timeline {
   readonly #reading: Reading;
   readonly #draftName: string;
   readonly #anchor: ScrollAnchor | undefined;
-  // The progress of loading the unread messages, of which at most about 2,000 are fetched. 'wanted' means that
-  // the current or next load fetches them, and 'skipped' that the timeline opened at a given message without
-  // them.
+  // The progress of loading the unread messages, of which at most about 2,000 are fetched. 'wanted' means that the
+  // current or next load fetches them. 'skipped' means that they were not fetched, because the timeline opened at a
+  // given message.
   #unreadRange: 'skipped' | 'wanted' | 'loaded';
   readonly #options: OpenOptions;
 

@@ -35,8 +35,8 @@ export class TimelinePeer {
     this.name = signal(peer.name);
     this.roomId = isRoom(peer.name) ? peer.conversationId : undefined;
     this.#update(peer);
-    // Keep the identity in step with the conversation's row in the list. The row has the current name, and
-    // gets the conversation's id once the first message exists.
+    // Keep the name and the ids in step with the conversation list. A direct conversation gets a row in that list
+    // with its first message. The row then supplies the conversation's id and the current name.
     this.close = effect(() => {
       const id = this.conversationId.value;
       const rows = (this.roomId === undefined ? context.conversations : context.rooms).rows.value;

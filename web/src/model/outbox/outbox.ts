@@ -32,10 +32,10 @@ import { UploadScheduler } from './upload_scheduler';
 
 const kFirstAttemptTimeout_ms = 2_500;
 const kMaxAttemptTimeout_ms = 10_000;
-// How long an attempt in flight can still take effect. A node can refuse a request id as too far in the
-// future, and then reports its clock. If the id becomes valid within this period, another attempt with that
-// id could still succeed, so the outbox keeps the id for its retries. The value covers one attempt's timeout,
-// the delay of the node's report, and the difference between two nodes' clocks.
+// How long an attempt in flight can still take effect. When a node refuses a request id as too far in the
+// future, it also reports its clock. If the id becomes valid within this period, an attempt that is already
+// in flight with that id could still succeed, so the outbox keeps the id for its retries. The value covers
+// one attempt's timeout, the delay of the node's report, and the difference between two nodes' clocks.
 const kInFlightWindow_ms = 3 * kMaxAttemptTimeout_ms;
 const kFirstPause_ms = 100;
 const kMaxPause_ms = 2_000;

@@ -100,7 +100,7 @@ export class RoomList {
   async load(): Promise<LoadResult> {
     const { reader, feed, account } = this.#context;
     const load = ++this.#loads;
-    // If the cluster refuses the call because its upgrade is unfinished, continue without pages. No room can
+    // If the cluster refuses the call because its upgrade is unfinished, treat the list as empty. No room can
     // exist yet, and an event will announce the first one.
     const pages = await reader
       .readAllPages(api.RoomService.method.listRooms, { joinedOnly: true, hideThreadReplies: true })

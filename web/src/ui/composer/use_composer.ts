@@ -74,9 +74,9 @@ function useTextarea(text: string, target: unknown, inThread: boolean) {
   return input;
 }
 
-// If a text may contain shortcodes, `sendSoon` delays its send until the emoji catalog has been downloaded,
-// so that they can be replaced. The delay is at most kLongestWaitForEmojis_ms. `flush` performs a delayed
-// send at once, so that text that the user types next cannot become part of that message.
+// Replacing shortcodes needs the emoji catalog. If a message may contain shortcodes, `sendSoon` therefore waits for the
+// catalog's download before sending, for at most kLongestWaitForEmojis_ms. `flush` sends a waiting message at once, so
+// that the user's further typing cannot become part of that message.
 function useWaitForEmojis() {
   const waiting = useRef<() => void>();
   const flush = (): void => {

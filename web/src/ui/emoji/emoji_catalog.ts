@@ -72,8 +72,8 @@ export const labelOf = (text: string): string | undefined => byText.get(text)?.l
 // Returns the emoji with the given skin tone. `tone` is from 1 to 5, or 0 for no skin tone.
 export const withTone = (emoji: Emoji, tone: number): string => emoji.tones[tone - 1] ?? emoji.text;
 
-// Returns the emoji that have a keyword starting with each word of the query. An exact name comes first, then
-// the shortcodes that start with the query, shortest first.
+// An emoji matches if each word of the query is the start of one of its keywords. Exact matches of a
+// shortcode or label come first, then the shortcodes that start with the query, shortest first.
 export function searchEmojis(query: string): Emoji[] {
   const words = wordsOf(query);
   if (words.length === 0) return [];

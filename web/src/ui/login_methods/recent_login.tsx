@@ -13,8 +13,8 @@ import { SecondStep } from './second_step';
 import { SsoButton } from './sso_button';
 import { useOwnLogins, type OwnLogins } from './with_logins';
 
-// If the view of an interrupted action does not appear within this time, the action is dropped. It would surprise the
-// user if it ran later.
+// An action that a login interrupted is repeated when its view opens again. If the view does not open within this time
+// after resume(), the action is dropped, because running it later would surprise the user.
 const kResumeWindow_ms = 30_000;
 
 interface Question {

@@ -1,5 +1,5 @@
-// Decides what part of a timeline the list renders and shows. It carries out jumps, renders the remaining
-// messages in steps, loads more near either end, and reports what lies outside the viewport.
+// Decides what part of a timeline the list renders and shows. It carries out jumps, renders one screen of messages
+// first and the others in steps, loads more near either end, and reports what lies outside the viewport.
 import { signal } from '@preact/signals';
 import type { ShownMessage, StartPosition, Timeline } from '../../model/contract/messages';
 import { RenderedRange } from './rendered_range';

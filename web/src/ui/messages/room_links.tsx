@@ -47,9 +47,9 @@ class RoomNames {
     });
   }
 
-  // Finds the rooms that `candidates`, the possible room names in messages, refer to. Loads the list of
-  // rooms, which has their current names, at most once a minute. Also asks the server about new candidates,
-  // up to kMostLookupsPerMinute, because a candidate may be a room's former name.
+  // Finds the rooms for `candidates`, which are possible room names from messages. Loads the list of rooms,
+  // which has their current names, at most once a minute. Also asks the server about new candidates, up to
+  // kMostLookupsPerMinute, because a candidate may be a room's former name.
   lookUp(candidates: readonly string[]): void {
     const { rooms } = this.team;
     if (Date.now() - this.askedSince_ms > kMinute_ms) {

@@ -83,8 +83,8 @@ export class ScrollController {
   measure(): void {
     const scroller = this.scroller_;
     if (!scroller?.querySelector('[data-key]') || scroller.clientHeight === 0) return;
-    // A growing composer shrinks the list before the resize observer runs. Until then, use the previous
-    // height, or the list would seem to have been scrolled away from its end.
+    // A growing composer shrinks the list, which would then seem to have been scrolled away from its end. So
+    // use the list's previous height until the resize observer has run.
     const height = Math.max(scroller.clientHeight, this.restoredHeight_);
     this.isFollowing_ = this.reachesNewest && isAtEnd(scroller.scrollTop, height, scroller.scrollHeight);
     this.visible_ = visiblePositions(scroller);

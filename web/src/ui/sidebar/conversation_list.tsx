@@ -31,8 +31,8 @@ function useAiming() {
     onPointerMove: point,
     onPointerDown: point,
     onWheel: point,
-    // On a touch screen this event arrives before the click. Clearing `isPointing` then could reorder the rows, and the
-    // click would hit the wrong one. So ignore the event there, and let the timer in point() clear the flag.
+    // On a touch screen this event arrives before the click. If it cleared `isPointing`, the rows could move and the
+    // click could hit the wrong row. So after a touch, only the timer in point() clears the flag.
     onPointerLeave: ({ pointerType }: PointerEvent) => {
       if (pointerType !== 'touch') isPointing.value = false;
     },

@@ -91,9 +91,9 @@ const completeTable: RuleBlock = (state, start, limit, silent) => {
   return table(state, start, end, silent);
 };
 
-// A heading is not indented and does not end in #. It starts with one to six # and a space. A single # also
-// starts a comment in a script or a root shell prompt, so it starts a heading only if the line looks like a
-// title, and the next line does not look like code.
+// A heading is not indented and does not end in #. It starts with one to six # and a space. A single # can
+// also be a root shell's prompt or begin a comment in a script. So it starts a heading only if the line looks
+// like a title, and the next line does not look like code.
 const title: RuleBlock = (state, start, limit, silent) => {
   const line = contentOf(state, start);
   if (!line.startsWith('#') || indentOf(state, start) > 0 || line.trimEnd().endsWith('#')) return false;

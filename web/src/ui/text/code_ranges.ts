@@ -51,8 +51,9 @@ function findFenceRuns(text: string): FenceRun[] {
   return runs;
 }
 
-// Whether the run of backticks may open a code block whose code was pasted directly between the backticks. A
-// run that is in the middle of a line and is followed by a space opens no block, as in "type ``` first".
+// Whether the run of backticks may open a code block whose fences are not on their own lines, as is common with
+// pasted code. A run that is in the middle of a line and is followed by a space opens no block, as in
+// "type ``` first".
 const opensPastedCode = (text: string, { marker, startsLine, endsLine, end }: FenceRun): boolean =>
   marker === '`' && (startsLine || endsLine || text[end] !== ' ');
 
