@@ -129,7 +129,8 @@ Result<PruneResult> prune_backups(const Repository& repository, const RetentionP
   if (backups->empty()) {
     return result;
   }
-  // A restore advances the log position, so positions also order a cluster's backups after its predecessors'.
+  // A restore advances the log position, so a cluster's backups have higher positions than the backups of its
+  // predecessors, and come first in this order.
   sort_by_position(*backups);
   std::vector<bool> is_kept = select_kept_backups(policy, *backups);
   keep_backups_of_predecessors(*backups, ownership, protection, is_kept);

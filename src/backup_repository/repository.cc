@@ -22,8 +22,9 @@ constexpr std::string_view kManifestFolder = "backups/";
 // date and time of the backup.
 constexpr std::string_view kBackupNamePattern = "0000-00-00-000000-00000000";
 
-// Returns the line that records, in the full-check marker, that the blobs of the chat `origin` were checked.
-// Each chat has its own line, because several chats can share a repository.
+// The full-check marker is an object that requests a full check from every chat that shares the repository.
+// Returns the line that a chat appends to the marker after finishing its check. `origin` identifies the chat:
+// it is the id of the cluster that made the chat's first scheduled backup.
 std::string checked_line(const base::ClusterId& origin) {
   return "checked " + base::to_string(origin) + "\n";
 }

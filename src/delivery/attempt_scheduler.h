@@ -15,10 +15,11 @@
 
 namespace parley::delivery {
 
-// What a receiver's last attempt suggests about its next one. Skipped attempts do not count, and
-// Limits::slow_attempt_ms defines "slow". A receiver becomes `unproven` again when its settings, such as its
-// URL, change. When a call is set aside, its hook stops being `failing` or `hanging`, and later failures of
-// that call do not count as failures of the hook.
+// What a receiver's last attempt suggests about its next one. Limits::slow_attempt_ms defines "slow". An
+// attempt does not count if its notice was skipped. There are two exceptions to the definitions below:
+// - A receiver becomes `unproven` again when its settings, such as its URL, change.
+// - When a call is set aside, its hook becomes `responsive`, or `unproven` if the attempt was slow. If that
+//   call fails again, the duration of the attempt counts for the hook, but the failure does not.
 enum class Responsiveness : std::uint8_t {
   responsive,  // The last attempt succeeded, and was not slow.
   unproven,    // There has been no attempt yet, or the last one succeeded slowly.

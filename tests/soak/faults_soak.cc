@@ -383,7 +383,9 @@ class PowerFailsAtOne : public PowerFails {
     return is_leaderless && status->log_entries() < position && all_voters(cluster_, node).size() == kNodes;
   }
 
-  // With the holders isolated, three of five voters remain, so a leader needs the votes of all three.
+  // Checks that the next leader has the acknowledged message `body`. The caller has isolated `roles.holders`,
+  // the two nodes besides the victim that store the message. Only three of the five voters remain, so a
+  // candidate needs the votes of all three.
   void expect_election_keeps(const Roles& roles, const std::string& body) {
     const std::vector<int> electorate = {roles.victim, roles.lagging[0], roles.lagging[1]};
     cluster_.wait_for_leader_among(electorate);

@@ -139,8 +139,10 @@ CommandResult CommandExecutor::apply(const PostHookMessage& command) {
     return refuse(Verdict::no_such_hook);
   }
   // Recognize a repeated post before the remaining checks. The first post succeeded, so the repeat must
-  // succeed too, even if the hook has been disabled or has reached its rate limit since. A repeated reply may
-  // have different text, because it comes from a second call of the hook's URL.
+  // succeed too, even if the hook has been disabled or has reached its rate limit since.
+  //
+  // A post is a reply if it carries the response of an outgoing hook's server. The cluster may call that
+  // server twice for one message and receive two different texts, so a reply's digest is not compared.
   if (const auto digest =
           command.key == 0 ? std::nullopt : store_.hooks.digest_of_key(hook->id, command.key, now_ms())) {
     return command.is_reply() || *digest == command.request.content_digest

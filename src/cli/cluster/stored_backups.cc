@@ -83,8 +83,9 @@ void print_backup_table(const std::vector<ListedBackup>& backups) {
   }
 }
 
-// Prints each repository whose newest backup is missing from `backups`, such as a folder on another machine.
-// Then prints the state of the scheduled backups: any warning or failure, and the running or next backup.
+// Prints a line for each backup repository whose newest backup is not in `backups`. This happens, for
+// example, if the repository is a folder on another machine. Then prints the state of the scheduled backups:
+// any warning or failure, and the running or next backup.
 void print_backup_schedule(const v1::BackupStatus& schedule, const std::vector<ListedBackup>& backups) {
   for (const v1::BackupPlace& place : schedule.places()) {
     if (std::ranges::find(backups, place.newest_name(), &ListedBackup::name) == backups.end()) {

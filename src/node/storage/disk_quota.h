@@ -45,8 +45,8 @@ class DiskQuota {
 
  private:
   [[nodiscard]] SpaceLevel level_of(const raft::Status& status, const raft::Member& member) const;
-  // Returns true if the majority's disks were last known to be full, but this leader is still missing the
-  // report of a reachable peer.
+  // Returns true if the last known space level of the majority is critical or exhausted, and at least one
+  // reachable peer has not reported its own space level since this node became the leader.
   [[nodiscard]] bool is_full_unconfirmed(const raft::Core& core) const;
 
   SpaceReport own_;

@@ -452,8 +452,9 @@ export class AccountModel implements FeedHandler {
     return `parley.cacheClearedAt.${this.#context.account.toString()}`;
   }
 
-  // Reloads everything, for changes that their events do not describe in full, such as imported messages. The delay
-  // combines the reloads for the many conversations that an import or an erasure can change within a second.
+  // Reloads everything after a short delay. This is needed after an import, a rename or an erasure, because the event
+  // does not contain all the changed data. An import or an erasure can cause events for many conversations within a
+  // second, and the delay lets those events share one reload.
   #reloadSoon(): void {
     if (this.#timers.has('all')) return;
     const timer = setTimeout(() => {
