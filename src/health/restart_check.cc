@@ -106,8 +106,9 @@ void check_catch_up(const RestartSituation& situation, Obstacles& obstacles) {
 // Adds an obstacle if every ready peer is missing chunks, because some files may then exist only on this
 // node. If no peer is ready, this check adds nothing.
 //
-// A peer's missing chunks are ignored if this node is missing at least as many, and the peer's disk for files
-// is not full. Such chunks may be lost on every node, and waiting would not bring them back.
+// Chunks that are lost on every node must not block a restart, because waiting would not bring them back. So
+// a peer counts as having all chunks if it is missing no more than this node, unless its disk for files is
+// full.
 void check_file_copies(const RestartSituation& situation, const NodeObservation& self, Obstacles& obstacles) {
   const double own_missing = self.report ? self.report->missing_chunks : 0;
   bool has_ready_peer = false;

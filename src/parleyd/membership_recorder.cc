@@ -96,8 +96,8 @@ void MembershipRecorder::derive_guard() {
   std::erase_if(others, [this](const base::RecordedNode& node) { return node.id == options_.id; });
   const bool is_enrolled_only = std::ranges::any_of(others, is_enrollment_entry);
   // With --reset or --cluster, the operator allows a new cluster to be bootstrapped, provided that no former
-  // member still has data. Bootstrap itself checks the nodes in --cluster, so the guard lists only the other
-  // former members.
+  // member still has data. The Bootstrapper always checks the nodes in --cluster for data, so `must_be_empty`
+  // needs only the former members that are not in that list.
   //
   // There is one exception. If `parley cluster join-tls` has enrolled this machine in a cluster, and the
   // settings name no other node, the node waits to join that cluster instead of bootstrapping.

@@ -25,8 +25,9 @@ struct MethodInfo {
   bool is_node_local = false;
   // The method is accepted only on the admin socket, where the operator needs no token.
   bool is_admin_operation = false;
-  // The method concerns accounts or is needed for administration. The transport tells the service whether
-  // such a call came over the admin socket. For a write, it also passes the client's address and user agent.
+  // The method concerns accounts or is needed for administration. With such a call, the transport passes
+  // to the service whether the call came over the admin socket and, for a write, the client's address and
+  // user agent.
   bool is_account_related = false;
 };
 

@@ -15,8 +15,8 @@ namespace {
 // creating file number `file_index`. The last seven bytes change, so the result does not collide with ids
 // that a script makes by counting up.
 //
-// The function is its own inverse. upload_one() relies on that if there is no --request-id: the client then
-// generates the first file's request id, and upload_one() derives the write's request id from it.
+// The function also works in reverse: given a file's request id, it returns the write's. upload_one() needs
+// the reverse if there is no --request-id, because the client then generates the id for the first file.
 std::string derive_request_id(const std::string& request_id, std::size_t file_index) {
   base::RequestId id = *base::parse_request_id(request_id);
   for (std::size_t at = 9; at < id.bytes.size(); ++at) {

@@ -263,9 +263,8 @@ void WatchHub::catch_up() {
         departures.copy_from(ring_.departures(), watch->start.account);
       }
     }
-    // The ring has dropped the events up to its floor. `first` is below the floor only if it equals
-    // `delivered_`. All events in the ring then come after `delivered_`, and this function does not deliver
-    // such events.
+    // The ring holds only the events after its floor, and this function delivers only those up to
+    // `delivered_`. If `first` is below the floor, so is `delivered_`, and the ring has nothing to deliver.
     if (first >= ring_.floor()) {
       events = ring_.events_after(first);
     }

@@ -31,8 +31,9 @@ base::Result<void> ForkGuard::maintain(const ChunkStore& store, base::Position p
     return std::unexpected(survey.error());
   }
   // Even an idle cluster makes a new claim if a foreign claim has a higher number than the cluster's newest
-  // claim. Otherwise the other history might not notice the fork. That history may have recorded all of this
-  // cluster's claims, or may ignore them because their numbers are too low (see kRecordedClaims).
+  // claim. The other history notices the fork only through a claim that is foreign to it. This cluster's
+  // existing claims may not qualify: they may be in the other history's record too, or their numbers may be
+  // too low to count (see kRecordedClaims).
   if ((is_claim_due && position > claimed_position_) || survey->highest_number > survey->own_number) {
     return make_claim(store, *survey);
   }
