@@ -37,11 +37,13 @@ class BlobFiles {
   // cannot be read or does not match the hash.
   [[nodiscard]] std::optional<base::Payload> read(const base::BlobHash& hash) const;
   // Returns once the blob is on stable storage. The blob's folders are created and synced first, unless
-  // `is_bucket_durable` is true. Concurrent calls must be for different buckets.
+  // `is_bucket_durable` is true. Concurrent calls must be for different buckets, because the blobs of one
+  // bucket share a temporary file name.
   [[nodiscard]] wal::DiskResult<void> write_synced(const Blob& blob, bool is_bucket_durable) const;
-  // Writes the file of a blob that belongs to `journal`, without syncing any folder. With Sync::none, a power
-  // failure can leave a damaged file. Concurrent calls must be for different journals.
   enum class Sync : std::uint8_t { none, before_rename };
+  // Writes a blob's own file on behalf of the journal with the number `journal`, without syncing any folder.
+  // With Sync::none, a power failure can leave a damaged file. Concurrent calls must be for different
+  // journals, because each journal has only one temporary file name per bucket.
   [[nodiscard]] wal::DiskResult<void> write_for_journal(const Blob& blob, unsigned journal, Sync sync) const;
 
  private:

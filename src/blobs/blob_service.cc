@@ -79,7 +79,9 @@ ScrubReport BlobService::handle_scrub_request(base::NodeId from, CorrelationId c
   }
   ScrubReport report = scrubber_.report_of(known->round);
   if (!report.is_finished) {
-    report.missing = scrubber_.missing_count();  // At least as many as the previous round could not repair.
+    // The round has no final count yet, so report an estimate. The estimate is at least the number of blobs
+    // that the previous round could not repair.
+    report.missing = scrubber_.missing_count();
     report.is_catching_up = catch_up_.stay_behind_until(known->round);
   }
   return report;

@@ -49,9 +49,9 @@ class BlobService {
   // CatchUp).
   void begin_catch_up();
   [[nodiscard]] bool is_behind() const { return catch_up_.is_behind(); }
-  // Checks whether the blob folder has been emptied from outside, for example by the operator. Without this
-  // check, the node would not notice that before its next scrubber round. Returns whether the disk has space
-  // for more blobs.
+  // Returns whether the disk has space for more blobs. Also requests a scrubber round if the blob folder has
+  // been emptied from outside, for example by the operator. Without this check, the node would not notice the
+  // loss before its next regular round.
   [[nodiscard]] bool inspect_disk();
 
   void on_message(base::NodeId from, const Message& message);
@@ -93,7 +93,8 @@ class BlobService {
   Fetcher fetcher_{writes_, env_};
   Scrubber scrubber_{store_, fetcher_, env_};
   CatchUp catch_up_{scrubber_};
-  std::set<std::pair<base::NodeId, CorrelationId>> unanswered_puts_;  // The PutRequests in `writes_`.
+  // The sender and id of each PutRequest whose blob is still waiting or being written in `writes_`.
+  std::set<std::pair<base::NodeId, CorrelationId>> unanswered_puts_;
   std::map<CorrelationId, Survey> surveys_;
   CorrelationId catch_up_survey_;  // The key in surveys_ of the catch-up's survey, if any.
   // The most recent scrub requests that demanded a new scrubber round, oldest first. They are kept because a

@@ -2,9 +2,9 @@
 // A catch-up has two phases:
 //
 // 1. This node runs a scrubber round, in which it tries to fetch the blobs that it lacks.
-// 2. This node asks its peers to run a round too, so that they fetch any blobs of which it has the only copy.
-//    That must happen before it reports ready, because an operator who sees all nodes ready may wipe this
-//    node next.
+// 2. This node asks its peers to run a round too, so that they fetch any blobs that only this node has. The
+//    peers must do so before this node reports ready, because an operator who sees all nodes ready may wipe
+//    this node next.
 //
 // Blobs that no node has, or for which the disk has no space, do not keep a catch-up from ending. Used only
 // on the blob thread.

@@ -16,7 +16,8 @@ class Fetcher {
  public:
   struct Fetched {
     base::Payload data;
-    // Whether the blob is now on this node's disk. A client's read does not wait for that, and gets false.
+    // Whether the blob is now on this node's disk. Always false for Purpose::read, because a read returns the
+    // data without waiting for the blob to be written.
     bool is_stored = false;
   };
   using Done = std::move_only_function<void(base::Result<Fetched>)>;

@@ -124,16 +124,17 @@ wal::DiskResult<void> Journal::checkpoint() {
 // Writes a blob from the journal to the blob's own file, even if that file looks intact. After a failed sync,
 // the kernel can return data that it will never write to the disk.
 //
-// The journal might not be durable, so the existing file may be the only copy that survives a crash. The file
-// is therefore overwritten in place: a good file gets the same bytes again, so an interrupted write cannot
-// damage it.
+// The existing file may be the only copy that survives a crash, because replay() continues even if it cannot
+// sync the journal. The file is therefore overwritten in place: a good file gets the same bytes again, so an
+// interrupted write cannot damage it.
 wal::DiskResult<void> Journal::restore(const Blob& blob) const {
   const auto file = blob_files_.file_system().open(blob_files_.path_of(blob.hash));
   if (file && (*file)->size_bytes().value_or(UINT64_MAX) <= blob.data.size_bytes()) {
     return (*file)->write_at(0, blob.data.view());
   }
-  // Sync before the rename, so that an unsynced file cannot replace a synced one that WriteQueue is creating
-  // concurrently. That is unnecessary for a missing file at startup, when nothing else writes.
+  // The blob's file is missing, cannot be opened or has an unusable size, so write a new file and rename it
+  // into place. Sync the new file first, because the rename could replace a synced file that WriteQueue is
+  // creating concurrently. The sync is skipped for a missing file at startup, when nothing else writes.
   const bool replaces_nothing = is_starting_ && !file && file.error().errno_value == ENOENT;
   return blob_files_.write_for_journal(
       blob, number_, replaces_nothing ? BlobFiles::Sync::none : BlobFiles::Sync::before_rename);
@@ -160,7 +161,9 @@ wal::DiskResult<void> Journal::replay() {
   std::string_view records = *content;
   while (const auto blob = take_record(records)) {
     if (!is_intact(*blob)) {
-      continue;  // For example, a crash interrupted this record's batch before it was acknowledged.
+      // Skip a damaged record. One cause is a crash during an append, whose batch was then never
+      // acknowledged.
+      continue;
     }
     hashes_.push_back(blob->hash);
     if (auto written = restore(*blob); !written) {
@@ -177,7 +180,8 @@ wal::DiskResult<void> Journal::replay() {
 
 wal::DiskResult<void> Journal::sync_blob_files() {
   if (hashes_.size() >= kMinBlobsForFileSystemSync) {
-    // syncfs() reports write errors since the journal file was opened, which includes those of all its blobs.
+    // syncfs() reports every write error since the journal file was opened. The blobs' files were written
+    // after that, so a successful result covers all of them.
     const auto is_synced = file_->sync_file_system();
     if (!is_synced) {
       return std::unexpected(is_synced.error());

@@ -31,7 +31,8 @@ class Journal {
         number_(number),
         path_(blob_files.folder() + "/" + kJournalPrefix + std::to_string(number)) {}
 
-  // False for a new or full journal, and after a failure. A successful checkpoint makes it true.
+  // Whether append() may be called. It is false before the first checkpoint, when the journal is full, and
+  // after an append or a checkpoint has failed. A successful checkpoint makes it true.
   [[nodiscard]] bool accepts_blobs() const;
   // Whether a checkpoint would have nothing to do.
   [[nodiscard]] bool is_empty() const { return !needs_replay_ && !file_; }
@@ -53,7 +54,8 @@ class Journal {
   std::unique_ptr<wal::File> file_;  // Null while no journal file is open.
   std::uint64_t size_bytes_ = 0;
   std::vector<base::BlobHash> hashes_;  // The blobs in the journal file.
-  // True at the start and after any failure, when it is unknown what the disk holds.
+  // Whether the next checkpoint must first replay the journal file. That is the case at startup and after any
+  // failure, because it is then unknown what the disk holds.
   bool needs_replay_ = true;
   bool is_starting_ = true;  // True until the first checkpoint has ended.
 };

@@ -55,9 +55,10 @@ struct ScrubReport {
   std::uint64_t repaired = 0;  // Missing or damaged blobs that were fetched and stored.
   std::uint64_t missing = 0;   // Missing or damaged blobs that were not repaired.
   // True if the sender of this report is catching up, and will not report ready until the requested round has
-  // finished. The round may fetch blobs that only the requester has, so one of the two nodes must stay
-  // unready until the round ends (rule 22). A requester that is catching up therefore waits for the round,
-  // unless this flag is set. Set only in response to a request with `is_fresh`.
+  // finished. That round may fetch blobs that only the requester has, so at least one of the two nodes must
+  // stay unready until the round ends (rule 22). If this flag is set, the sender stays unready. Otherwise, a
+  // requester that is catching up waits for the round. The flag is set only if the request had `is_fresh`
+  // set.
   bool is_catching_up = false;
   // The missing blobs that the sender asked the other nodes for, without success. Set only if is_finished.
   std::vector<base::BlobHash> not_found{};

@@ -230,8 +230,8 @@ void Scrubber::end_round(Round round) {
   finished_ = round.number;
   backlog_ = std::move(round.unrepaired);
   std::ranges::sort(backlog_);
-  // Warn only if two rounds in a row miss blobs. In a single round, the cause may be a file that was just
-  // deleted.
+  // Warn only if two rounds in a row end with missing blobs. A single round can do so harmlessly: if a chat
+  // file is deleted after the round has read the state, the peers may no longer have that file's blobs.
   if (report.missing > 0 && checked_.report.missing > 0) {
     env_.warn(std::to_string(report.missing) +
               " file chunks are missing on this node and cannot be fetched at the moment");

@@ -24,17 +24,17 @@ class Scrubber {
  public:
   Scrubber(Store& store, Fetcher& fetcher, Environment& env) : store_(store), fetcher_(fetcher), env_(env) {}
 
-  // Schedules a round, because the state and the store may differ. Before the first call, rounds run only on
-  // explicit request.
+  // Schedules a round. Call this when the store may no longer agree with the state. Until this method is
+  // first called, the scrubber runs only the rounds that are explicitly requested.
   void schedule_round();
   // Call this when a node connects or disconnects. A scheduled round then starts without the pause that
   // normally separates two rounds.
   void on_links_changed() { have_links_changed_ = true; }
   // Suspends or resumes the deletion of unreferenced blobs, for example during a backup.
   void suspend_deletion(bool is_suspended);
-  // Returns the report of a finished round that satisfies `request`. If there is none, schedules such a round
-  // and returns the progress of the running round, if any. Ignores request.is_fresh; for such a request, use
-  // request_round().
+  // Returns the report of a finished round that satisfies `request`. If no finished round does, schedules one
+  // that will, and returns the progress of the running round, if any. This method ignores `request.is_fresh`.
+  // If that flag is set, call request_round() and report_of() instead.
   [[nodiscard]] ScrubReport handle_request(const ScrubRequest& request);
   // The number of blobs that the last round could not repair. During a round, it is an estimate of how many
   // blobs remain to be fetched.
@@ -66,10 +66,11 @@ class Scrubber {
  private:
   struct Round {
     RoundNumber number;
-    // The value of `checked_.requested` when the round began. The round's report answers the requests without
-    // `verifies_contents` up to this log position.
+    // The highest ScrubRequest::position that had been requested without `verifies_contents` when the round
+    // began. The round's report answers the requests of that kind with this position or a lower one.
     base::Position check_position;
-    // Like `check_position`, but for the requests to verify all blobs. None if no such request was waiting.
+    // Like `check_position`, but for the requests with `verifies_contents` set. It is none if no request of
+    // that kind was waiting when the round began.
     base::Position verify_position;
     std::optional<unsigned> verified_bucket;  // The bucket whose periodic verification falls into this round.
     ScrubReport report;
@@ -90,9 +91,10 @@ class Scrubber {
       return !is_reading_state && to_delete.empty() && to_verify.empty() && to_fetch.empty() && fetching == 0;
     }
   };
-  // The progress of one kind of ScrubRequest. Each request names a log position. `requested` is the highest
-  // position that was requested, and `finished` is the highest that a finished round has covered. `report`
-  // comes from the latest round that covered `finished`.
+  // The progress of one kind of ScrubRequest: either those with `verifies_contents` set, or those without.
+  // Each request names a log position. `requested` is the highest position that was requested, and `finished`
+  // is the highest that a finished round has covered. `report` comes from the latest round that covered
+  // `finished`.
   struct RequestProgress {
     base::Position requested;
     base::Position finished;
@@ -113,9 +115,9 @@ class Scrubber {
   RoundNumber begun_;
   RoundNumber finished_;
   RoundNumber requested_;
-  // When check_folder() finds that the blob folder was emptied, it requests a round and stores the number
-  // here. Up to and including that round, every fetched blob counts as a replacement for a lost blob, and
-  // makes is_refilling() true.
+  // The round that check_folder() requested when it last found the blob folder emptied, or none. Up to and
+  // including that round, every fetched blob counts as a replacement for a lost blob, and makes
+  // is_refilling() true.
   RoundNumber refill_round_;
   std::vector<base::BlobHash> backlog_;  // The blobs that the last round failed to repair, sorted.
   bool is_due_ = false;

@@ -46,9 +46,9 @@ class Store {
   // copy replaces it, because it may be the only copy left.
   [[nodiscard]] base::Payload get(const base::BlobHash& hash);
   [[nodiscard]] bool is_damaged(const base::BlobHash& hash) const { return damaged_.contains(hash); }
-  // Returns the sorted hashes of the blobs in a bucket. A new blob is listed only after end_write(), because
-  // it may not be durable before. If the bucket has no pending write, also deletes the temporary files that a
-  // crash has left there.
+  // Returns the sorted hashes of the blobs in a bucket. A blob that is being written for the first time is
+  // left out until end_write(), because that blob may not be durable yet. If the bucket has no pending write,
+  // this method also deletes the temporary files that a crash has left there.
   [[nodiscard]] std::vector<base::BlobHash> list(unsigned bucket);
 
   // Garbage collection (rule 21). collect() deletes a blob only between begin_collecting() and
@@ -58,15 +58,16 @@ class Store {
   void collect(const base::BlobHash& hash);
 
   // Creates a marker file that assigns the folder to this cluster. Returns whether unreferenced blobs may be
-  // deleted. The result is false if the folder cannot be listed, if `cluster_id` is none, or if the folder
-  // has another cluster's marker file, because this node's state does not reference that cluster's blobs.
+  // deleted. The result is false if the folder cannot be listed, or if `cluster_id` is none. It is also false
+  // if the folder has another cluster's marker file: this node's state does not reference that cluster's
+  // blobs, so they would be deleted as unused.
   [[nodiscard]] bool claim(const base::ClusterId& cluster_id);
   // Returns true if the marker file of claim() can no longer be opened, which suggests that the folder was
   // emptied, or its disk was swapped, while this process ran. Later calls return false until claim() has
   // found or created the marker file again.
   [[nodiscard]] bool detect_emptied_folder();
-  // Removes the cluster's marker file. Call it before the same data continues under a new cluster id (rule
-  // 15).
+  // Removes the cluster's marker file. Call this method before the data folder gets a new cluster id (rule
+  // 15). Otherwise, claim() would take the old marker file for that of another cluster.
   [[nodiscard]] wal::DiskResult<void> unclaim(const base::ClusterId& cluster_id);
 
   void warn_if_failed(const wal::DiskResult<void>& done);

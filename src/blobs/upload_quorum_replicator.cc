@@ -78,9 +78,9 @@ void Replicator::send_pending(base::NodeId to) {
   }
 }
 
-// Asks a peer for a *receipt*: a response that proves that it has received the blobs sent so far. The request
-// is a FetchRequest for a blob that does not exist. Peers of every release answer it, and messages arrive in
-// order, so the response shows that the earlier blobs have arrived.
+// Asks a peer for a *receipt*: a response that proves that the peer has received the blobs sent so far. The
+// request is a FetchRequest for a blob that does not exist, because peers of every release answer a
+// FetchRequest. Messages arrive in order, so the response shows that the earlier blobs have arrived.
 void Replicator::request_receipt(base::NodeId to) {
   CorrelationId receipt_id;
   for (auto& [correlation_id, sent] : in_flight_[to]) {

@@ -32,7 +32,9 @@ class Replicator {
   struct Upload {
     Blob blob;
     Time deadline;
-    PutDone done;  // Null once the result is reported; slower nodes may still be sent the blob.
+    // The callback that receives the upload's result. It is null once it has been called. The upload can
+    // outlast that call, so that slower nodes still receive the blob.
+    PutDone done;
     std::map<base::NodeId, PutResult> results;
   };
   struct InFlight {
@@ -40,7 +42,9 @@ class Replicator {
     // When to send the next probe, a small request that reveals whether the blob or its response was lost.
     Time next_probe_at;
     CorrelationId receipt_id{};  // The id of the first request for a receipt that followed the blob, if any.
-    bool is_received = false;    // That receipt has arrived, so the blob only waits for the node's disk.
+    // Whether the peer has answered the request `receipt_id`. If so, the blob has reached the peer, and only
+    // waits to be written to the peer's disk.
+    bool is_received = false;
   };
 
   // Sends pending blobs to the node `to` until a limit on data in flight to that node is reached. Blobs

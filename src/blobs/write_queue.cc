@@ -10,7 +10,8 @@
 namespace parley::blobs {
 namespace {
 
-// The queue can reach this limit if the disk is much slower than the disks of the other nodes.
+// The limit for the total size of the blobs that are waiting or being written. The queue can reach it if this
+// node's disk is much slower than the disks of the other nodes.
 constexpr std::uint64_t kMaxPendingBytes = 64UL * 1024 * 1024;
 // Starting a journal file takes several syncs, which pays off only if at least this many blobs are pending.
 constexpr std::size_t kMinPendingForJournal = 4;

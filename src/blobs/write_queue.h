@@ -2,9 +2,10 @@
 // disk works. It writes a blob in one of two ways:
 //
 // - Directly, with one sync of the blob's file and one of its bucket. Several such writes run at a time.
-// - Through a Journal, if the blob is small and new, and several blobs are pending or a journal is already in
-//   use. The blobs that arrive during one append form the next batch. There are two journals, so that one can
-//   accept blobs during the checkpoint of the other. If neither can, the blobs are written directly.
+// - Through a Journal. This way is only for a small blob that has no file yet. It is used if several blobs
+//   are pending, or if a journal is already in use. The blobs that arrive during one append form the next
+//   batch. There are two journals, so that one can accept blobs during the checkpoint of the other. If
+//   neither can, the blobs are written directly.
 //
 // Passive. Used only on the blob thread.
 #pragma once
@@ -25,7 +26,7 @@ namespace parley::blobs {
 
 using Job = std::move_only_function<void()>;
 // Runs `work` on any thread, and afterwards runs `then` on the blob thread, followed by BlobService::step().
-// It must not call `then` before it returns.
+// `then` must not run before the RunJob call has returned.
 using RunJob = std::function<void(Job work, Job then)>;
 
 class WriteQueue {
@@ -62,8 +63,10 @@ class WriteQueue {
     Journal journal;
     bool is_busy = false;  // While this is true, only the running job may use `journal`.
     bool is_appending = false;
-    bool has_checkpoint_failed = false;   // The next step() must schedule another attempt.
-    std::optional<Time> checkpoint_at{};  // Set unless the journal is empty.
+    // Whether a checkpoint has just failed, so that the next step() must schedule another attempt.
+    bool has_checkpoint_failed = false;
+    // When the journal's next checkpoint is due. An empty journal needs none, and has nullopt.
+    std::optional<Time> checkpoint_at{};
   };
 
   // Runs `work` as a job, and passes its result to `then`.
@@ -83,7 +86,8 @@ class WriteQueue {
   std::size_t pending_count_ = 0;
   std::uint64_t pending_bytes_ = 0;
   bool has_written_ = false;
-  // The buckets with a running direct write. The blobs of one bucket share a temporary file name.
+  // The buckets with a running direct write. A bucket can have only one at a time, because the blobs of one
+  // bucket share a temporary file name.
   std::bitset<base::kBucketCount> busy_buckets_;
   std::array<JournalSlot, kJournalCount> journals_{JournalSlot{Journal(store_.files(), 0)},
                                                    JournalSlot{Journal(store_.files(), 1)}};
