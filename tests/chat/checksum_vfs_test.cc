@@ -52,8 +52,10 @@ class ChecksumVfsTest : public ::testing::Test {
         "INSERT INTO filler SELECT randomblob(3000) FROM n");
     database.exec("PRAGMA wal_checkpoint(PASSIVE)");
   }
-  // Flips one bit in every page of the database except the first, which holds the file header. The bit is in
-  // the page's count of fragmented bytes, because a change to the unallocated space is not damage.
+  // Flips one bit in every page of the database. The first page is skipped, because it holds the file header,
+  // which SQLite needs to open the database. The bit is in byte 7, the page's count of fragmented bytes. A
+  // flip in the page's unallocated space could go unreported, because ChecksumVfs also accepts a page that
+  // matches its checksum once that space is zeroed.
   void flip_bits() const {
     std::fstream file(options_.path, std::ios::in | std::ios::out | std::ios::binary);
     const auto size = static_cast<std::streamoff>(std::filesystem::file_size(options_.path));
@@ -142,9 +144,10 @@ TEST_F(ChecksumVfsTest, RestoredOlderCopyIsNotDamage) {
   EXPECT_TRUE(can_read_all());
 }
 
-// Another program changes the state, so the next process run discards all stored checksums. That run writes
-// new checksums to only some blocks of the checksum file. The outdated checksums in the other blocks must not
-// be trusted after a further restart.
+// Another program changes the state and deletes SQLite's WAL. Without that WAL, ChecksumVfs cannot tell which
+// pages have changed, so the next process run discards all stored checksums. That run writes new checksums to
+// only some blocks of the checksum file. The outdated checksums in the other blocks must not be trusted after
+// a further restart.
 TEST_F(ChecksumVfsTest, DiscardedChecksumsAreNotReloadedAfterRestart) {
   grow_database();
   machine_.reset();
@@ -160,8 +163,9 @@ TEST_F(ChecksumVfsTest, DiscardedChecksumsAreNotReloadedAfterRestart) {
   EXPECT_TRUE(can_read_all());
 }
 
-// Changes the database behind the back of ChecksumVfs, which makes the stored checksums outdated. Each test
-// then opens the state while one kind of operation on the checksum file fails.
+// The constructor changes the database through a connection that does not use ChecksumVfs, so the stored
+// checksums become outdated. Each test then opens the state while one kind of operation on the checksum file
+// fails.
 class OutdatedChecksumsTest : public ChecksumVfsTest {
  protected:
   OutdatedChecksumsTest() {

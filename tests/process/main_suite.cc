@@ -25,7 +25,9 @@ enum class EntryNode : bool { leader, follower };
 
 struct DialectParam {
   std::string name;
-  std::string prefix;  // Starts the account names, because all dialects share one cluster.
+  // The beginning of the names of the accounts and rooms that the tests create. All dialects share one
+  // cluster, so each dialect needs its own prefix to keep the names unique.
+  std::string prefix;
   ApiFactory api;
 };
 
@@ -37,7 +39,8 @@ class MainSuite : public ::testing::TestWithParam<std::tuple<DialectParam, Entry
     static std::shared_ptr<Cluster> cluster;
     return cluster;
   }
-  // The first account of a chat is its admin, so that account is created before any case runs.
+  // Starts the cluster, and creates the admin's account before any case runs. That account must be created
+  // first, because the first account of a chat becomes its admin.
   static void SetUpTestSuite() {
     // The flag allows a push subscription whose endpoint is on loopback.
     const auto flags = [](int) { return std::vector<std::string>{"--outgoing-allow", "127.0.0.1"}; };
@@ -113,10 +116,11 @@ bool becomes_member(ApiUnderTest& api, const TestUser& user, const std::string& 
   });
 }
 
-// This test changes settings of the whole chat. It is therefore not among the cases in
-// tests/process/api_cases, which persistence_suite.cc interleaves in one chat. The ScriptedCalls helper sends
-// each write twice, as a client does after a lost reply, so the check of the audit log also shows that a
-// retry has no second effect.
+// This test changes settings of the whole chat, so it cannot be one of the cases in tests/process/api_cases.
+// persistence_suite.cc interleaves those cases in one chat, where the changes would affect the other cases.
+//
+// The ScriptedCalls helper sends each write twice, as a client does after a lost reply. The final check finds
+// each write only once in the audit log, which shows that a retry has no second effect.
 TEST_P(MainSuite, ChatNameAndDefaultRooms) {
   TestUser admin(context_, kAdminName);
   TestUser earlier(context_, prefix_ + "default.earlier");
@@ -140,8 +144,9 @@ TEST_P(MainSuite, ChatNameAndDefaultRooms) {
                "position: $added .*ADDED_DEFAULT_ROOM .* position: $named .*SET_CHAT_NAME actor: .admin");
 }
 
-// Waits until the nodes have agreed on the state format of bots, hooks and push. Returns the cluster's public
-// VAPID key.
+// Waits until GetPushKey succeeds, and returns the cluster's public VAPID key. GetPushKey fails until the
+// nodes have agreed on the state format that introduced bots, hooks and push. The tests of bots and hooks
+// need that format too, so they also call this function.
 std::string wait_for_push_key(ApiUnderTest& api, const TestUser& user) {
   v1::GetPushKeyResponse response;
   EXPECT_TRUE(wait_until(
@@ -203,7 +208,8 @@ TEST_P(MainSuite, HooksAndRateLimits) {
   calls.define("$post", fmt::format(R"(token: "{}" payload: '{{"text": "disk full"}}')", hook.secret()));
   calls.define("$first", calls.expect(sender, "PostToHook", R"($post idempotency_key: "disk")"));
   calls.expect(sender, "PostToHook", R"($post idempotency_key: "disk")");
-  // Use the hook's id as the burst, so that the value differs from that of every earlier run of this test.
+  // Use the hook's id as the burst, because that id is different in each run of this test. The runs share one
+  // cluster, so with a fixed burst, the check below could pass on the value that an earlier run has set.
   calls.expect(admin, "SetRateLimits", "bots { per_minute: 700 burst: $hook }");
   calls.expect(admin, "GetIntegrationSettings", "", "bots . per_minute: 700 burst: $hook ");
   calls.expect(admin, "UpdateHook", "hook_id: $hook enabled: false");
@@ -214,9 +220,10 @@ TEST_P(MainSuite, HooksAndRateLimits) {
                "^messages . id: $first .*disk full");
 }
 
-// Nobody sends a message to the subscriber, so the nodes never contact the subscription's endpoint. The
-// suites in tests/operating test the delivery of pushes. They also test EndReceiver, because a node proposes
-// that command only after an attempt at a delivery.
+// This test sends no message to the subscriber, so the nodes never contact the subscription's endpoint. The
+// suites in tests/operating test the delivery of pushes. Those suites also test the command EndReceiver,
+// which deletes a subscription that no longer works. This test cannot cover that command, because a node
+// proposes it only after an attempt at a delivery.
 TEST_P(MainSuite, PushSubscriptions) {
   TestUser admin(context_, kAdminName);
   TestUser ann(context_, prefix_ + "push.ann");

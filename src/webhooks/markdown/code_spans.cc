@@ -10,8 +10,9 @@ std::size_t backtick_count(std::string_view text) {
   return std::min(text.find_first_not_of('`'), text.size());
 }
 
-// Returns the length of the Markdown code that the backticks at the start of `text` open. A code span that is
-// not closed extends to the end of its line, and a code block to the end of the text.
+// `text` must start with the backticks that open a code span or a code block. Returns the length of that
+// code, including its backticks. An unclosed code span extends to the end of its line, and an unclosed code
+// block extends to the end of `text`.
 std::size_t markdown_code_length(std::string_view text) {
   constexpr std::size_t kFenceBackticks = 3;
   const std::size_t opener = backtick_count(text);

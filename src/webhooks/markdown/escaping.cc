@@ -63,7 +63,8 @@ class LiteralEscaper {
 
  private:
   // Whether a URL starts at `at`. An "@" in a URL is not escaped, because the node skips URLs when it looks
-  // for mentions. This function must therefore accept only text that the node also takes for a URL.
+  // for mentions. If this function accepted text that the node does not take for a URL, an "@" in that text
+  // could become a mention.
   [[nodiscard]] bool starts_url(std::size_t at) const {
     return is_one_of(line_.before(at), " \t([<\"'*~") && base::starts_with_web_scheme(text_.substr(at));
   }
@@ -73,8 +74,8 @@ class LiteralEscaper {
     return base::continues_url(text_, at) && !text_.substr(at).starts_with("**");
   }
 
-  // Whether the backtick at `at` could start or end inline code. A single backtick after a letter or digit is
-  // taken for an apostrophe.
+  // Whether the backtick at `at` could start or end inline code. A single backtick after a letter or digit
+  // starts no code, because Parley's Markdown treats it as an apostrophe.
   [[nodiscard]] bool could_delimit_code(std::size_t at) const {
     return has_several_backticks_ &&
            (!base::is_ascii_alphanumeric(line_.before(at)) || line_.at(at + 1) == '`');
@@ -96,8 +97,9 @@ class LiteralEscaper {
       case '~':
         return next == '~';
       case '*':
-        // Only the last asterisk of a run is escaped. It needs that if it could open emphasis, or if it is
-        // within emphasized text, where it could close the emphasis too early.
+        // Of several asterisks in a row, only the last can be escaped. An asterisk is escaped in two cases:
+        // if it is within emphasized text, where it could close the emphasis too early, or if it could open
+        // emphasis.
         return next != '*' && (line_.marks[at].style != Style{} || could_open_with_asterisks(at));
       case '_':
         return at < last_underscore_ && previous != '_' && next != '_' && !is_space(next) &&

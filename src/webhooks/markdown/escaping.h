@@ -1,9 +1,10 @@
 // Keeps literal text from acting as markup.
 //
 // Parley's Markdown has no general escape character: a backslash is usually ordinary text (docs/markdown.md).
-// Markup is therefore broken up with an invisible word joiner. That does not work for backticks, which are
-// replaced by a character that looks the same. Both changes would get in the way of someone who copies the
-// text, so they are used only where the web app or the node might otherwise find markup.
+// Characters that would be read as markup are therefore separated by an invisible word joiner. Backticks are
+// the exception, because a backtick next to a word joiner can still start or end code. A literal backtick is
+// instead replaced by a character that looks the same. Both changes would get in the way of someone who
+// copies the text, so they are used only where the web app or the node might otherwise find markup.
 #pragma once
 
 #include <string>
@@ -16,13 +17,13 @@ namespace parley::webhooks {
 // The character that replaces a literal backtick: "modifier letter grave accent", which looks the same.
 inline constexpr std::string_view kBacktickSubstitute = "\u02cb";
 
-// A quick check of a line that consists only of literal text. If the result is false, escape_literals() would
-// not change the line.
+// Checks quickly whether `line` may need escaping. `line` must consist only of literal text. If the result is
+// false, escape_literals() would not change the line.
 [[nodiscard]] bool may_need_escaping(std::string_view line);
 
-// Returns the text of `line`, in which no literal byte can start or end formatting, a named link or a
-// mention. A URL in literal text normally stays unchanged, but escaping can insert a word joiner into it, for
-// example after an "@" in a URL that also contains non-ASCII characters.
+// Returns the text of `line`, escaped so that no literal byte can start or end formatting, a named link or a
+// mention. A URL in literal text normally stays unchanged, but escaping can insert a word joiner into the
+// URL, for example after an "@" in a URL that also contains non-ASCII characters.
 [[nodiscard]] std::string escape_literals(const MarkedLine& line);
 
 }  // namespace parley::webhooks

@@ -16,8 +16,8 @@
 namespace parley::webhooks {
 namespace {
 
-// The web app shows no link whose label exceeds 200 UTF-16 units. This limit is lower, because escaping may
-// insert word joiners (U+2060) into the label.
+// The longest label of a named link, in UTF-16 units. The web app accepts up to 200 units. The difference
+// leaves space for the word joiners (U+2060) that escaping may insert into the label.
 constexpr std::size_t kLongestLabelUnits = 150;
 constexpr std::size_t kShortenedUrlChars = 60;
 

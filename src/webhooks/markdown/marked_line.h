@@ -27,7 +27,8 @@ struct MarkedLine {
     marks.insert(marks.end(), bytes.size(), mark);
   }
 
-  // These functions return the byte at or before `index`, or a space if that place is outside the line.
+  // at() returns the byte at `index`, and before() returns the byte at `index - 1`. Both return a space if
+  // that place is outside the line.
   [[nodiscard]] char at(std::size_t index) const { return index < text.size() ? text[index] : ' '; }
   [[nodiscard]] char before(std::size_t index) const { return index > 0 ? at(index - 1) : ' '; }
 };

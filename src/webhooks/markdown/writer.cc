@@ -68,9 +68,10 @@ std::vector<Span> first_spans(std::span<const Span> spans, std::size_t max_bytes
   return kept;
 }
 
-// Renders the beginning of `spans` as a line of at most `max_bytes`, or returns an empty string. The size of
-// the markup is known only after rendering, so this function tries again with less text until the line fits.
-// Each attempt is smaller by a fixed fraction, which keeps the total time linear.
+// Renders the beginning of `spans` as a line of at most `max_bytes`. Returns an empty string if no such line
+// fits. The size of the markup is known only after rendering, so this function tries again with less text
+// until the line fits. Each attempt has a tenth less text than the previous one, which keeps the total time
+// linear.
 std::string shortened_line(const std::string& prefix, std::span<const Span> spans, std::size_t max_bytes) {
   for (std::size_t text_bytes = max_bytes; text_bytes > 0; text_bytes = text_bytes * 9 / 10) {
     if (std::string line = prefix + render_line(first_spans(spans, text_bytes)); line.size() <= max_bytes) {
@@ -215,7 +216,8 @@ void MarkdownWriter::end_line() {
     const std::string prefix = std::exchange(prefix_.first, prefix_.others);
     std::string line = prefix + render_line(line_);
     if (prefix.starts_with('#') && base::trimmed(line).ends_with('#')) {
-      // A heading that ends with "#" would not be shown as a heading, so end it with an invisible character.
+      // The web app does not show a line as a heading if the line ends with "#", so append an invisible
+      // character.
       line += kWordJoiner;
     }
     write(line, [&](std::size_t max_bytes) { return shortened_line(prefix, line_, max_bytes); });

@@ -14,7 +14,8 @@
 
 namespace parley::webhooks {
 
-// The last line of a message that did not fit.
+// If a message exceeds the size limit, the writer cuts the message short and adds this notice as its last
+// line.
 inline constexpr std::string_view kCutNotice = "*(The rest was cut off, because the message is too long.)*";
 
 struct Markdown {
@@ -52,13 +53,14 @@ class MarkdownWriter {
   void end_paragraph();
   // Ends the current line, and sets the prefix of the following lines.
   void set_prefix(LinePrefix prefix);
-  // Sets text to write directly before the next content, such as an attachment's color marker. If no content
-  // follows, the text is not written.
+  // Sets a text, such as the color marker of a Slack attachment, that is written directly before the next
+  // content. If no content follows, the text is not written.
   void set_lead(std::string_view text) { lead_ = text; }
   // Like set_lead(), but the text is written only between two pieces of content on the current line.
   void set_separator(std::string_view text) { separator_ = text; }
 
-  // The number of visible spans and code blocks so far. It shows whether a part of the input had any content.
+  // The number of visible spans and code blocks that have been added so far. A caller can compare the counts
+  // before and after it adds a part of its input, to find out whether that part had any content.
   [[nodiscard]] std::size_t content_count() const { return content_count_; }
   // Whether the size limit was exceeded. The writer then ignores all further input.
   [[nodiscard]] bool is_full() const { return text_.size() > max_bytes_; }

@@ -106,9 +106,9 @@ export class ClusterStatusPoller {
     };
   }
 
-  // Derives the cluster's write rate from the commit index, because a node counts only the writes that it
-  // acknowledged itself. A sample from a node that lags behind the previous one is skipped, to avoid a
-  // negative rate.
+  // Derives the cluster's write rate from the growth of the commit index. A node's own count of writes would be too
+  // low, because it includes only the writes that this node acknowledged. A lagging node may report a lower commit
+  // index than the previous sample had. Such a sample is skipped, to avoid a negative rate.
   #sample(commitIndex: bigint): void {
     const at_ms = performance.now();
     const before = this.#lastCommit;

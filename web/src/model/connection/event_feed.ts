@@ -130,13 +130,14 @@ export class EventFeed implements WatchHandler {
     this.#hasStart.value = true;
   }
 
-  // Returns the buffered events after `position`, to bring a response from that position up to date.
+  // Returns the buffered events after `position`. The caller applies them to data that a node read at `position`, to
+  // bring that data up to date.
   since(position: bigint): readonly WatchResponse[] {
     return this.#recent.filter((event) => event.position > position);
   }
 
-  // Whether `since(position)` returns every event after `position`. If not, a response from that position
-  // cannot be brought up to date.
+  // Whether `since(position)` returns every event after `position`. If not, data that a node read at `position` cannot
+  // be brought up to date.
   hasAllSince(position: bigint): boolean {
     return this.#recentFrom === undefined || position >= this.#recentFrom;
   }
@@ -213,7 +214,7 @@ export class EventFeed implements WatchHandler {
   }
 
   onStreamFailed(): void {
-    // Wait before reporting trouble, because the stream usually resumes at another node right away.
+    // Wait before reporting the cluster as unreachable, because the stream usually resumes at another node right away.
     this.#failoverTimer ??= setTimeout(() => this.reportUnreachable(), kFailoverGrace_ms);
   }
 
@@ -300,7 +301,8 @@ export class EventFeed implements WatchHandler {
       return;
     }
     this.#writable.value = true;
-    // The successful probe has made `node` the preferred node, so the stream moves there.
+    // Move the stream to `node`, which has reported that the cluster is writable. The successful probe has made `node`
+    // the preferred node, so the watch tries it first when it reconnects.
     if (node !== this.#node) this.#watch?.switchNode();
   }
 
@@ -313,8 +315,9 @@ export class EventFeed implements WatchHandler {
     if (!this.#platform.isOnline()) {
       this.#writable.value = false;
       this.#state.value = { kind: 'offline' };
-      // Restart the stream although the browser is offline, because a node on this machine is still
-      // reachable. If the stream resumes there, its heartbeat replaces the state 'offline'.
+      // Restart the stream although the browser is offline, because a node may run on the same machine as the browser,
+      // and would still be reachable. If the stream resumes at such a node, the stream's next heartbeat replaces the
+      // connection state 'offline'.
       this.#watch?.switchNode();
       return;
     }

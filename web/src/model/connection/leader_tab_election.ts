@@ -1,7 +1,10 @@
-// Elects a leader among the tabs of one browser that show the same account. The leader tab holds the watch
-// and sends the outbox, and informs the other tabs over a BroadcastChannel. The election uses only that
-// channel, which is available even over plain HTTP. Two tabs may both lead for a moment, which request ids
-// make safe. The tab with the higher term then remains the leader, and the tab ids break a tie.
+// Elects a leader among the tabs of one browser that show the same account. The leader tab holds the watch and sends
+// the outbox, and informs the other tabs over a BroadcastChannel. The election uses only that channel, which is
+// available even over plain HTTP.
+//
+// A tab that takes over as leader tab starts a new term, which is a counter as in Raft. Two tabs may both lead for a
+// moment. If both send the same chat message, its request id keeps it from being stored twice. Of two leader tabs, the
+// one with the higher term outranks the other and remains the leader. If the terms are equal, the higher tab id wins.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import type { TypingNotice } from '../../api/watch';
@@ -11,15 +14,15 @@ import type { Connection } from '../contract/app';
 // The messages that tabs exchange. Byte arrays hold a protobuf WatchResponse or Message. Tabs may run
 // different releases, so the field names and values must not change.
 export type TabMessage =
-  // A response of the leader tab's watch, which it forwards to the other tabs. The response covers all positions after
-  // `from` up to `position`. It may contain no event for this account.
+  // The leader tab forwards a response of its watch to the other tabs. The response covers all positions after `from`
+  // up to `position`. It does not always contain an event for this account.
   | { readonly kind: 'event'; readonly from: bigint; readonly position: bigint; readonly bytes: Uint8Array }
   | { readonly kind: 'resync'; readonly position: bigint }
   | { readonly kind: 'connection'; readonly connection: Connection }
   // A tab is looking for the leader tab, or is back online. The leader tab replies with the connection state.
   | { readonly kind: 'hello' }
-  // The outbox has changed. `begun` names the entry and request id of the next attempt. `sent` is the message
-  // that has just been committed.
+  // The outbox has changed. `begun` is set when a tab is about to try to send an outbox entry, and holds that entry's
+  // key and request id. `sent` is the chat message that has just been committed.
   | {
       readonly kind: 'outbox';
       readonly begun?: { readonly key: string; readonly requestId: string };
@@ -45,8 +48,8 @@ interface Envelope {
 
 export type TabRole = 'seeking' | 'following' | 'leading' | 'asleep';
 // The inputs of the election's state machine.
-// - leader: a message from a leader tab arrived.
-// - rival: this tab leads, and a message arrived from another leader that it outranks.
+// - leader: a message arrived from a leader tab, and the case `rival` does not apply.
+// - rival: this tab leads, and a message arrived from another leader tab. This tab outranks the other tab.
 // - left: the leader announced that it is leaving.
 // - timeout: none of the above happened within the current role's timeout.
 // - sleep, wake: the browser suspended or resumed this tab.
@@ -87,8 +90,9 @@ export const kTransitions: Readonly<Record<TabRole, Readonly<Record<ElectionEven
   },
 };
 
-// How often the leader tab sends a heartbeat to the other tabs. Browsers throttle timers in hidden tabs, but
-// the other tabs still get a message every 2 s, because the leader also forwards its watch's heartbeats.
+// How often the leader tab sends a heartbeat to the other tabs. Browsers throttle timers in hidden tabs, so a hidden
+// leader tab may send its heartbeats late. The other tabs still get a message every 2 s, because the leader tab also
+// forwards the heartbeats that its watch receives from the node.
 const kHeartbeat_ms = 2_000;
 const kTimeouts_ms: Readonly<Record<TabRole, number>> = {
   seeking: 100,
@@ -153,7 +157,8 @@ export class TabGroup {
 
   #handle(event: ElectionEvent): void {
     const before = this.#role;
-    if (event === 'wake' && before !== 'asleep') return; // Browsers also fire pageshow on the first load.
+    // A tab that is awake can get a 'wake', because the browser's pageshow event also fires on the first load.
+    if (event === 'wake' && before !== 'asleep') return;
     const next = kTransitions[before][event];
     if (next === 'asleep' && before !== 'asleep') this.#closeChannel(before);
     this.#role = next;

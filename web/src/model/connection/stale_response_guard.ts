@@ -1,4 +1,6 @@
-// Decides whether a response may replace a list that is loaded from any node and then updated by events.
+// Decides whether a node's response may replace a list in the web app, such as the list of conversations. A list is
+// loaded from any node, and is then updated by events. The EventFeed delivers those events, and buffers the recent
+// ones.
 //
 // The guard always accepts the first response, and a response whose cluster id differs from the previous response's. It
 // accepts any other response only if that response, together with the buffered events after it, includes every change
@@ -14,10 +16,12 @@ import type { EventHistory } from './event_feed';
 export class StaleResponseGuard {
   #clusterId: string | undefined; // The cluster whose log the positions below refer to.
   #loadedAt = 0n; // The position of the last accepted response.
-  // Starts at `#loadedAt` and advances with each event, but stops at a gap in the events.
+  // The position up to which the list includes every change. This position starts at `#loadedAt`, and advances with
+  // each event. After a gap in the events, it stays unchanged until the list is loaded again.
   #currentTo = 0n;
   #highestPage = 0n; // The highest position of any page that the list has shown.
-  // The highest position of any shown page or confirmed write. It may be ahead of the feed.
+  // The highest position of any page or confirmed write that the list has shown. The feed may not have delivered the
+  // events up to this position yet.
   #highestPosition = 0n;
   readonly #feed: EventHistory;
 
@@ -42,9 +46,12 @@ export class StaleResponseGuard {
     if (!this.isSameCluster(clusterId)) return false;
     if (this.hasUndeliveredChangesAfter(position)) return true;
     if (isComplete) return false;
-    // The response is incomplete, so it is a rollback if it is no newer than `#currentTo`. A newer response has
-    // changes that the list has missed. It is a rollback only if the list has shown a page that is at least as new,
-    // or if the feed has discarded an event after `position`, which the list then cannot reapply.
+    // The response is incomplete, so the buffered events cannot bring it up to date. It counts as a rollback in three
+    // cases:
+    // - The list already includes every change up to `position`.
+    // - The list has shown a page that is at least as new as the response.
+    // - The feed has discarded an event after `position`, and so could not supply it for the response.
+    // Otherwise the response is accepted, because it has changes that the list has missed.
     return (
       position <= this.#currentTo || position <= this.#highestPage || this.#feed.hasDiscardedSince(position)
     );
