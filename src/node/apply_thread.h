@@ -30,7 +30,8 @@ class ApplyThread {
   void dispatch(ApplyWork& work);
 
   ApplyQueue& queue_;
-  Applier& applier_;  // Used only by the thread while it runs.
+  // While `thread_` runs, no other thread may use the applier.
+  Applier& applier_;
   // stop() must write this before it sets `is_stopping_`, because the thread reads it after seeing that flag.
   ShutdownMode shutdown_mode_ = ShutdownMode::graceful;
   std::atomic<bool> is_stopping_{false};

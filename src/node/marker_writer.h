@@ -1,6 +1,6 @@
-// MarkerWriter updates the marker files in the data folder. That needs a sync, so each update runs on a
-// separate thread, to avoid blocking the core loop and the connections. Updates run in the order of the
-// calls, which must not overlap.
+// MarkerWriter updates the marker files in the data folder. An update needs a sync, so each update runs on a
+// separate thread, to avoid blocking the core loop and the connections. Updates run in the order in which
+// they were started. The class is not thread-safe, so calls of its methods must not overlap.
 #pragma once
 
 #include <string>

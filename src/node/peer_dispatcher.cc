@@ -24,8 +24,8 @@ void PeerDispatcher::on_messages(const PeerIdentity& from, std::vector<PeerMessa
     return;
   }
   for (PeerMessage& message : messages) {
-    // Presence and blob messages go on to the core loop too, which only counts them as contact with the
-    // sender.
+    // Presence and blob messages are handled here, but they also stay in `messages` and reach the core loop.
+    // The core loop ignores their contents, and only counts them as contact with the sender.
     if (auto* const presence = std::get_if<Presence>(&message)) {
       parts_.presence.update(from.member.id, std::move(*presence), std::chrono::steady_clock::now());
     } else if (auto* const blob = std::get_if<blobs::Message>(&message)) {

@@ -1,5 +1,7 @@
-// ReplicaApplierPorts connects the Applier to the other components of a running replica. Called only on the
-// apply thread, and while the Applier is being constructed.
+// ReplicaApplierPorts connects the Applier to the other components of a running replica.
+//
+// While the apply thread runs, only that thread calls these methods. The Applier's constructor may also call
+// them, but it runs before the apply thread starts, on the thread that opens the replica.
 #pragma once
 
 #include <cstdint>

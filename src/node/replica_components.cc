@@ -15,10 +15,11 @@
 namespace parley::node {
 namespace {
 
-// The inbox holds more events than there are permits for writes, reads, calls and peer messages together, so
-// those four kinds alone cannot fill it.
+// The capacity of the core loop's inbox exceeds the total number of permits for writes, reads, calls and peer
+// messages, so those four kinds of event alone cannot fill the inbox.
 constexpr std::size_t kCoreInboxCapacity = 65'536;
-// Raft's max_unapplied_bytes and the read permits limit this queue before it reaches its capacity.
+// The apply queue is not expected to fill up, because Raft's max_unapplied_bytes limits the entries in it,
+// and the read permits limit the reads in it.
 constexpr std::size_t kApplyQueueCapacity = 65'536;
 static_assert(kCoreInboxCapacity > ReplicaLimits().max_writes + ReplicaLimits().max_reads +
                                        ReplicaLimits().max_peer_messages + ReplicaLimits().max_calls);
@@ -236,7 +237,8 @@ CoreLoopOptions ReplicaComponents::loop_options() const {
           .state_file = folder_.state_file,
           .durable_positions = folder_.recovered.peer_positions,
           .announced_addresses = folder_.announced_addresses,
-          .first_forward_id = random_seed() >> 1U};  // Halved, so that the ids cannot overflow.
+          // The ids count up from this random value. It is halved, so that they cannot overflow.
+          .first_forward_id = random_seed() >> 1U};
 }
 
 raft::Core ReplicaComponents::make_core() {

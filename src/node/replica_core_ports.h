@@ -1,5 +1,9 @@
 // ReplicaCorePorts connects the core loop to the other components of a running replica. Most methods queue
-// work for another thread. Called only on the core thread, and while the core loop is being constructed.
+// work for another thread.
+//
+// While the core loop runs, only the core thread calls these methods. CoreLoop's constructor and
+// CoreLoop::stop() also call some of them. Those two run before the loop starts and after it has ended, on
+// the thread that opens and stops the replica.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,7 @@
-// ReplicaDirectChannel implements DirectChannel with a replica's peer connections. PeerAdmission also lets
-// some non-members connect, such as a node that has yet to learn of its removal. Direct messages may contain
-// keys, so this class exchanges them only with current members. Thread-safe.
+// ReplicaDirectChannel implements DirectChannel with a replica's peer connections. Direct messages may
+// contain private keys, so this class exchanges them only with current members. It has to check membership
+// itself, because PeerAdmission lets some non-members connect, such as a node that has yet to learn of its
+// removal. Thread-safe.
 #pragma once
 
 #include <map>
@@ -33,7 +34,8 @@ class ReplicaDirectChannel final : public DirectChannel {
   const PeerAdmission& admission_;
   const PeerFormats& formats_;
   mutable std::mutex mutex_;
-  std::map<base::NodeId, base::Incarnation> links_;  // Guarded by `mutex_`.
+  // The incarnation of each peer whose link is up. Guarded by `mutex_`.
+  std::map<base::NodeId, base::Incarnation> links_;
   // Guarded by `mutex_`, which is also held while the receiver is called.
   DirectReceiver* receiver_ = nullptr;
 };

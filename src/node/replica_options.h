@@ -22,7 +22,7 @@
 namespace parley::node {
 
 struct ReplicaLimits {
-  // The most writes that originate at this node and may be in flight at once. Further writes fail with
+  // The limit on writes in flight, counting only those that originate at this node. Further writes fail with
   // RESOURCE_EXHAUSTED.
   std::size_t max_writes = 16'384;
   // The most reads through ChatNode::read() that may be in flight at once. Further reads fail with
@@ -30,9 +30,10 @@ struct ReplicaLimits {
   std::size_t max_reads = 16'384;
   // The most peer messages that may be queued for the core thread. Further messages are dropped.
   std::size_t max_peer_messages = 16'384;
-  // The most forwarded calls in progress, and their total size. A node forwards admin operations to the
-  // leader, and other calls while its own state is unusable. Each limit applies twice: to the calls that this
-  // node has forwarded, and, on the leader, to the calls that all other nodes together have forwarded to it.
+  // The limits on the number and on the total size of forwarded calls in progress. A node always forwards
+  // admin operations to the leader. It forwards other calls only while its own state is unusable. Each limit
+  // applies twice: to the calls that this node has forwarded, and, on the leader, to the calls that all other
+  // nodes together have forwarded to it.
   std::size_t max_calls = 1024;
   std::size_t max_call_bytes = 32UL * 1024 * 1024;
   std::size_t reader_threads = 2;
@@ -68,20 +69,21 @@ struct ReplicaOptions {
   std::string data_folder;  // Created with mode 0700 if it does not exist.
   // The `--cluster` list. If it is empty, the node never bootstraps, and waits to be added to a cluster.
   std::vector<ListedNode> cluster_list;
-  // The addresses (HOST:PORT) of any nodes of a running cluster that this node asks to join. A node that
-  // already belongs to a cluster does not ask again.
+  // The peer addresses (HOST:PORT) of one or more nodes of a running cluster. This node asks to join that
+  // cluster, unless it already belongs to a cluster.
   std::vector<std::string> join;
   // This address and the next two are the advertised ones, which others connect to.
   std::string peer_address;
   std::string client_address;
   std::string http_address;
   std::uint32_t priority = 0;
-  // A node with an empty log that is alone in its `--cluster` list waits this long before it bootstraps. It
-  // may have lost its disk after other nodes joined it. The delay gives those nodes time to reconnect, so
-  // that it rejoins them instead of starting a new cluster.
+  // How long this node waits before it bootstraps, if its log is empty and its `--cluster` list names no
+  // other node. Other nodes may have joined this node before it lost its disk. The delay gives those nodes
+  // time to reconnect, so that this node rejoins them instead of starting a new cluster.
   std::chrono::milliseconds solo_bootstrap_delay{0};
   BootstrapGuard bootstrap_guard;
-  // The newest command that this node's Hello claims to support. Tests lower it to imitate an older release.
+  // The number of the newest kind of command that this node supports, as announced in its Hello. Tests lower
+  // the number to imitate an older release.
   std::uint32_t newest_command = chat::kNewestCommand;
   std::chrono::milliseconds tick{20};
   raft::TimingConfig timing;  // Measured in ticks.

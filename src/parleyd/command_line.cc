@@ -15,8 +15,8 @@
 namespace parley::parleyd {
 namespace {
 
-// The sections of --help. packaging/man_pages_and_completions.py recognizes a section by the last word of its
-// title.
+// The titles of the sections of --help. Each title that is not empty must end in "options", because
+// packaging/man_pages_and_completions.py recognizes a section by that word.
 constexpr const char* kGeneralGroup = "";
 constexpr const char* kClusterGroup = "Cluster options";
 constexpr const char* kNetworkGroup = "Network options";
@@ -244,7 +244,9 @@ std::expected<Settings, EarlyExit> read_settings(const std::vector<std::string>&
     }
     settings.insert_or_assign(flag.substr(2), Setting{*text, flag});
   }
-  std::vector<std::string> disabled_switches;  // Set to false on the command line, which overrides the file.
+  // The switches that the command line explicitly sets to false. They stay off even if the configuration file
+  // sets them to true.
+  std::vector<std::string> disabled_switches;
   for (const auto& [flag, is_set] : values.switches) {
     if (is_set) {
       settings.insert_or_assign(flag.substr(2), Setting{"true", flag});

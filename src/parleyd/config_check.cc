@@ -18,8 +18,9 @@
 namespace parley::parleyd {
 namespace {
 
-// Checks that `owner`, as whom the service runs, can read `options.operations_files`. Parsing the settings
-// has read these files already, but as root, which proves nothing about `owner`.
+// Checks that `owner` can read `options.operations_files`. `owner` owns the data folder, so the service
+// normally runs as that user. Parsing the settings has read these files already, but it did so as root, which
+// proves nothing about `owner`.
 std::expected<void, std::string> check_operations_files(const Options& options,
                                                         const std::optional<FolderOwner>& owner) {
   if (!owner || options.operations_files.empty()) {

@@ -9,11 +9,12 @@
 
 namespace parley::parleyd {
 
-// Returns true if `host` resolves only to loopback addresses. Returns false if the lookup takes over a
-// second.
+// Returns true if `host` resolves only to loopback addresses. If the lookup fails or takes longer than a
+// second, the result is false.
 [[nodiscard]] bool resolves_to_loopback(const std::string& host);
 
-// Returns the likely mistakes in the settings, with which the node can nevertheless run.
+// Returns a warning for each likely mistake in the settings. None of these mistakes keeps the node from
+// running.
 [[nodiscard]] std::vector<std::string> collect_warnings(const Options& options);
 
 // Implements `parleyd check-config`, and returns its exit code. If root runs it, the process may give up

@@ -9,7 +9,8 @@
 namespace parley::parleyd {
 
 // An error names the file, the line if known, and the problem. A file that sets nothing is also an error,
-// because a file left empty by a failed copy must not make the node bootstrap a single-node cluster.
+// because a failed copy may have left it empty. The node would otherwise run with the default settings, and
+// could bootstrap a single-node cluster.
 [[nodiscard]] std::expected<Settings, std::string> read_config_file(const std::string& path);
 
 }  // namespace parley::parleyd

@@ -19,10 +19,12 @@ struct FolderOwner {
 // Returns the owner of `folder` if this process runs as root and the folder belongs to another user.
 [[nodiscard]] std::optional<FolderOwner> other_owner_of(const std::string& folder);
 
-// If root runs this process on another user's folder, makes the files that the process creates from now on
-// belong to that user. Does nothing if the node's log belongs to root. Where the system allows it, the
-// process keeps root's permissions, so it can still read a backup that belongs to root. Prints a warning if
-// it cannot create files as that user.
+// If root runs this process on another user's data folder, makes the files that the process creates from now
+// on belong to that user. Where the system allows it, the process keeps root's permissions, so it can still
+// read a backup that belongs to root. Prints a warning if the process cannot create files as that user.
+//
+// As an exception, the function does nothing if the subfolder `log` belongs to root, because that shows that
+// the node normally runs as root.
 void create_files_as_owner_of(const std::string& data_folder);
 
 // Gives up root's permissions permanently, and takes those of `owner` and the owner's groups.

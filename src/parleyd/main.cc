@@ -129,9 +129,9 @@ class PeriodicTasks {
   std::shared_ptr<std::atomic<bool>> loop_has_run_ = std::make_shared<std::atomic<bool>>(true);
 };
 
-// Logs what the node is waiting for until it has a cluster, then logs "ready" and keeps the membership record
-// up to date. Returns the signal that stops the node, or nullopt if the node must stop because it was removed
-// or has to start over with an empty log.
+// Waits until the node belongs to a cluster, and logs what the node is waiting for. Then logs "ready", and
+// keeps the membership record up to date until the node must stop. Returns the stop signal if one arrived.
+// Returns nullopt if the node must stop because it was removed or has to start over with an empty log.
 std::optional<int> run_until_stopped(const node::ChatNode& node, const Options& options,
                                      MembershipRecorder& recorder, PeriodicTasks periodic_tasks) {
   constexpr std::chrono::milliseconds kClusterPollInterval(20);
@@ -263,8 +263,8 @@ bool serve(const Options& options, const Network& network, node::Replica& replic
   network.gateway.stop(kShutdownGracePeriod);
   replica.stop();
   network.transport.stop();
-  // Stop the loop before `service` is destroyed on return, because work that is queued on the loop refers to
-  // it.
+  // Work that is queued on the loop refers to `service`, so the loop must stop before this function returns
+  // and destroys `service`.
   network.loop.stop();
   return must_restart;
 }
@@ -359,7 +359,8 @@ int main(int argc, char** argv) {
   {
     const parley::parleyd::LoggingScope logging;
     parley::base::use_system_dns_resolver();
-    // Silence protobuf: a malformed request is reported to the client that sent it.
+    // Turn off protobuf's own logging. Malformed requests need no log line, because the client that sent one
+    // receives an error.
     google::protobuf::SetLogHandler(nullptr);
     if (const auto exit_code = parley::parleyd::run(*options)) {
       return *exit_code;

@@ -47,9 +47,10 @@ StoredState read_state(const std::string& path) {
           .addresses = (*reader)->nodes().value_or(std::vector<chat::NodeAddresses>())};
 }
 
-// Returns true if the peer port at `address` responds to a TLS handshake, as a node does even if it does not
-// use TLS. Connecting is not enough: a frozen process, or a port forwarder with no node behind it, also
-// accepts the connection.
+// Returns true if the peer port at `address` responds to a TLS handshake, even if the handshake then fails.
+// Every running node responds, including a node that does not use TLS. A successful TCP connection would
+// prove too little: a frozen process, or a port forwarder with no node behind it, also accepts the
+// connection.
 bool peer_port_responds(const base::Address& address) {
   auto line = tls::BlockingConnection::connect(address, std::chrono::steady_clock::now() + kProbeTimeout);
   if (!line) {

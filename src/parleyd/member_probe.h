@@ -41,13 +41,20 @@ struct ProbedMember {
 struct ClusterProbe {
   raft::Configuration configuration;  // The newest configuration in this node's log.
   raft::Member self;
-  bool has_lost_log = false;  // If true, this node cannot vote until it has been rebuilt.
+  // True if a marker file records that this node's log was rolled back. The node deletes its data at its next
+  // start, so it does not count as an available voter.
+  bool has_lost_log = false;
   bool has_state = false;     // False if the state is missing, empty or unreadable.
   std::uint64_t applied = 0;  // The last position that this node has applied.
   std::vector<ProbedMember> others;
 
-  // Returns true if the cluster has a majority, or would have one again once this node is started. Returns
-  // false if no other member is reachable, even if this node is the only voter.
+  // Returns true if the cluster has a majority, or would have one again once this node is started.
+  // --recover-alone then refuses to run without --force, because a recovery would split the chat between this
+  // node and the running members.
+  //
+  // There is one exception. If this node is the only voter and no other member is reachable, the result is
+  // false, although this node would be a majority by itself. No other member is then known to be running, so
+  // there is no split to prevent.
   [[nodiscard]] bool has_majority() const;
   // Returns a member that accepts writes, is healthy and has applied at least as much as this node, or null
   // if there is no such member.

@@ -100,7 +100,8 @@ void MembershipRecorder::derive_guard() {
   // needs only the former members that are not in that list.
   //
   // There is one exception. If `parley cluster join-tls` has enrolled this machine in a cluster, and the
-  // settings name no other node, the node waits to join that cluster instead of bootstrapping.
+  // settings name no other node, the operator has probably forgotten --join. The node then waits to join that
+  // cluster instead of bootstrapping.
   const bool may_start_over = options_.reset || options_.has_cluster_list;
   if (may_start_over && !(is_enrolled_only && would_bootstrap_alone(options_))) {
     for (const base::RecordedNode& node : others) {
@@ -150,8 +151,9 @@ bool MembershipRecorder::log_reason_for_waiting() const {
 
 void MembershipRecorder::update(const node::NodeStatus& status) {
   // Record nothing until this node knows the current members. A node that has just started or is still
-  // joining does not know them yet. A wiped node shows old configurations while it replays the log. That
-  // replay is over once `age_ms` is set, which happens only after the node's first read barrier.
+  // joining does not know them yet. A wiped node reports old configurations while it replays the log.
+  // `age_ms` shows when that replay is over: it stays unset until the node has passed its first read barrier,
+  // for which the node must catch up with the leader.
   if (status.leader.is_none() || !status.as_of.age_ms ||
       std::ranges::find(status.nodes, status.self, &node::MemberStatus::id) == status.nodes.end()) {
     return;

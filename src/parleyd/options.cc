@@ -369,9 +369,10 @@ Parsed<Options> read_options(const Settings& settings) {
     return std::unexpected(std::move(checked).error());
   }
   auto listening = check_listen_conflicts(settings, options);
-  // A wrong port in the --cluster list is an error in a cluster of several nodes. For a single node it is
-  // only a warning, because no peer connects to that node. If two listen addresses conflict, however, the
-  // start fails anyway, and the wrong port is reported as the likely cause.
+  // Check whether this node's entry in --cluster names its client or HTTP port instead of its peer port. In a
+  // cluster of several nodes, that mistake is an error. For a single node it is only a warning, because no
+  // peer connects to that node. The exception is a single node with two conflicting listen addresses. Its
+  // start fails anyway, so the wrong port is reported as the likely cause.
   if (settings.contains("cluster") && (options.cluster.size() > 1 || !listening)) {
     if (const auto port_error = find_wrong_port_in_cluster(options)) {
       return setting_error(find_setting(settings, "cluster"), *port_error);

@@ -42,7 +42,9 @@ struct Options {
   base::Address advertise_peer;
   base::WebAddress advertise_http;
   std::vector<base::IpNetwork> proxies;
-  std::vector<ListedPeer> cluster;  // Sorted by id, and includes this node. Empty with --join.
+  // The nodes of the --cluster list, including this node, sorted by id. Without --cluster, it lists only this
+  // node. With --join, it is empty.
+  std::vector<ListedPeer> cluster;
   std::vector<base::Address> join;  // Peer addresses of the cluster to join if this node has no data yet.
   std::uint32_t priority = 0;
   std::string tls_folder;  // Empty if the node does not use TLS.
@@ -68,8 +70,8 @@ struct Options {
   std::string restore_file;  // The value of --restore, which may also be a folder or an s3:// address.
   // The name of the scheduled backup to restore. If empty, the newest one in the folder or bucket is used.
   std::string restore_name;
-  // The backup key file and the S3 settings. Besides --restore, the file store and the background tasks use
-  // them.
+  // The backup location, the backup key file and the S3 settings. Despite the field's name, these are not
+  // only for --restore: the file store and the background tasks use them too.
   backup_repository::RepositorySettings restore_repository;
   std::string config_file;  // Empty without --config.
   // True if `cluster` was set explicitly, instead of defaulting to this node alone.

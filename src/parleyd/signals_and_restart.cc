@@ -16,8 +16,9 @@
 namespace parley::parleyd {
 namespace {
 
-// SIGINT stays in the set even if a shell has set it to be ignored, so that `kill -INT` stops a node that a
-// script has started in the background.
+// Returns the signals that stop the node. SIGHUP is left out if it is set to be ignored. SIGINT is always
+// included: a shell script starts its background commands with SIGINT ignored, and `kill -INT` should stop
+// such a node too.
 sigset_t stop_signals() {
   sigset_t signals = base::without_ignored_signals({SIGHUP});
   sigaddset(&signals, SIGTERM);
