@@ -9,7 +9,7 @@ import { kPageSize, kShownBeforeTarget, MessageWindow } from './message_window';
 type PagesAround = readonly [older: ListMessagesResponse, newer: ListMessagesResponse];
 
 export interface ExcerptContext {
-  readonly end: Signal<MessageWindow>;
+  readonly mainWindow: Signal<MessageWindow>;
   // The signal in which the excerpt publishes its messages. Its value is undefined while no excerpt is open.
   readonly window: Signal<MessageWindow | undefined>;
   readonly page: (beyondId: bigint, newestFirst: boolean, pageSize: number) => Promise<ListMessagesResponse>;
@@ -103,15 +103,15 @@ export class Excerpt {
     isAtEnd = false,
   ): void {
     if (startedIn !== this.#generation || !window) return;
-    const { end, onRead, onMerged } = this.#context;
+    const { mainWindow, onRead, onMerged } = this.#context;
     batch(() => {
       this.#window.value = window;
-      if (isAtEnd || (window.all.at(-1)?.id ?? 0n) >= (end.peek().all[0]?.id ?? 0n)) {
+      if (isAtEnd || (window.all.at(-1)?.id ?? 0n) >= (mainWindow.peek().all[0]?.id ?? 0n)) {
         // Where the excerpt overlaps the main window, keep the main window's messages, because the excerpt's
         // latest page may come from a lagging node. This cannot undo a change that the excerpt has shown. A
         // message that the excerpt has already shown can enter the main window only through a reload, and the
         // loader rejects a reload that would undo a change in either window.
-        end.value = window.followedBy(end.peek().all);
+        mainWindow.value = window.followedBy(mainWindow.peek().all);
         this.close();
         onMerged();
       }

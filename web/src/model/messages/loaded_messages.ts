@@ -1,6 +1,6 @@
-// The messages that an open conversation or thread has loaded, and the effect of each event on them. `end` is
-// the main window, which holds the newest messages. After a jump, `excerpt` may hold a range of older
-// messages, which is then shown instead (see excerpt.ts).
+// The messages that an open conversation or thread has loaded, and the effect of each event on them.
+// `mainWindow` holds the newest messages. After a jump, `excerpt` may hold a range of older messages, which is
+// then shown instead (see excerpt.ts).
 import { batch, computed, signal } from '@preact/signals';
 
 import { MemberChange, type Join, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
@@ -16,11 +16,11 @@ import type { TimelinePeer } from './timeline_peer';
 const kMaxJoinedIds = 5;
 
 export class LoadedMessages {
-  readonly end = signal(MessageWindow.empty);
+  readonly mainWindow = signal(MessageWindow.empty);
   readonly excerpt = signal<MessageWindow | undefined>(undefined);
-  readonly shown = computed(() => this.excerpt.value ?? this.end.value);
+  readonly shown = computed(() => this.excerpt.value ?? this.mainWindow.value);
   readonly hasOlder = computed(() => this.shown.value.hasOlder);
-  readonly hasNewer = computed(() => this.excerpt.value !== undefined || this.end.value.hasNewer);
+  readonly hasNewer = computed(() => this.excerpt.value !== undefined || this.mainWindow.value.hasNewer);
   readonly shownJoins = stableList(
     () => this.#joinsInRange(),
     ({ position }) => position,
@@ -41,7 +41,7 @@ export class LoadedMessages {
   }
 
   get all(): readonly Message[] {
-    return [...(this.excerpt.peek()?.all ?? []), ...this.end.peek().all];
+    return [...(this.excerpt.peek()?.all ?? []), ...this.mainWindow.peek().all];
   }
 
   apply(response: WatchResponse): void {
@@ -98,7 +98,7 @@ export class LoadedMessages {
     if (!belongs || !this.#peer.hasMessage(message)) return;
     batch(() => {
       this.#peer.conversationId.value = message.conversationId;
-      this.end.value = this.end.peek().with(message);
+      this.mainWindow.value = this.mainWindow.peek().with(message);
     });
   }
 
@@ -125,7 +125,7 @@ export class LoadedMessages {
   change(changed: (window: MessageWindow) => MessageWindow): void {
     const excerpt = this.excerpt.peek();
     batch(() => {
-      this.end.value = changed(this.end.peek());
+      this.mainWindow.value = changed(this.mainWindow.peek());
       if (excerpt) this.excerpt.value = changed(excerpt);
     });
   }

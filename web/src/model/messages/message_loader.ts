@@ -92,7 +92,7 @@ export class MessageLoader {
     this.#options = options;
     this.#guard = new StaleResponseGuard(context.feed);
     this.excerpt = new Excerpt({
-      end: messages.end,
+      mainWindow: messages.mainWindow,
       window: messages.excerpt,
       page: (beyondId, newestFirst, pageSize) => this.page({ beyondId, newestFirst, pageSize }),
       onRead: (page) => this.#onPage(page),
@@ -101,7 +101,7 @@ export class MessageLoader {
       },
     });
     this.#stopCaching = effect(() => {
-      if (messages.end.value !== MessageWindow.empty && this.#guard.hasLoaded) this.#cache?.changed();
+      if (messages.mainWindow.value !== MessageWindow.empty && this.#guard.hasLoaded) this.#cache?.changed();
     });
   }
 
@@ -127,16 +127,16 @@ export class MessageLoader {
   }
 
   async loadOlder(): Promise<void> {
-    const { end, excerpt } = this.#messages;
+    const { mainWindow, excerpt } = this.#messages;
     if (excerpt.peek()) return this.#extendExcerpt('older');
-    if (end.peek().needsOlderPage && this.loading.peek() === null) await this.#loadOlderPage();
-    else end.value = end.peek().older();
+    if (mainWindow.peek().needsOlderPage && this.loading.peek() === null) await this.#loadOlderPage();
+    else mainWindow.value = mainWindow.peek().older();
   }
 
   async loadNewer(): Promise<void> {
-    const { end, excerpt } = this.#messages;
+    const { mainWindow, excerpt } = this.#messages;
     if (excerpt.peek()) return this.#extendExcerpt('newer');
-    end.value = end.peek().newer();
+    mainWindow.value = mainWindow.peek().newer();
   }
 
   // Reloads all loaded messages, and retries until a node responds.
@@ -157,7 +157,8 @@ export class MessageLoader {
     // `loaded` returns the messages that this reload must fetch again. It is empty in the first load, even if
     // cached messages are shown, because fetching back to those could mean fetching the many messages that
     // were sent since they were cached.
-    const loaded = (): readonly Message[] => (this.#guard.hasLoaded ? this.#messages.end.peek().all : []);
+    const loaded = (): readonly Message[] =>
+      this.#guard.hasLoaded ? this.#messages.mainWindow.peek().all : [];
     try {
       await this.#peer.resolve();
       await this.#options.prepare();
@@ -220,10 +221,10 @@ export class MessageLoader {
 
   async #loadOlderPage(): Promise<void> {
     const load = ++this.#loads;
-    const { end } = this.#messages;
+    const { mainWindow } = this.#messages;
     this.loading.value = 'older';
     try {
-      const beyondId = this.#olderToken === '' ? (end.peek().all[0]?.id ?? 0n) : 0n;
+      const beyondId = this.#olderToken === '' ? (mainWindow.peek().all[0]?.id ?? 0n) : 0n;
       const page = await this.page({ pageToken: this.#olderToken, pageSize: kPageSize, beyondId });
       if (load !== this.#loads || this.#lifetime.signal.aborted) return;
       // Drop the page if the user has jumped meanwhile. The page may hold older versions of the excerpt's
@@ -234,7 +235,7 @@ export class MessageLoader {
       }
       batch(() => {
         const older = page.messages.reverse();
-        end.value = end
+        mainWindow.value = mainWindow
           .peek()
           .withOlderPage(older, page.nextPageToken !== '')
           .older();
@@ -318,10 +319,10 @@ export class MessageLoader {
     return true;
   }
 
-  // Replaces the main window (`LoadedMessages.end`) with the pages of a reload, which are ordered newest
-  // first. `asOf` is their lowest position.
+  // Replaces the main window with the pages of a reload, which are ordered newest first. `asOf` is their
+  // lowest position.
   #replace(pages: readonly ListMessagesResponse[], asOf: bigint): void {
-    const { end } = this.#messages;
+    const { mainWindow } = this.#messages;
     const response = pages.flatMap(({ messages }) => messages).reverse();
     const olderToken = pages.at(-1)?.nextPageToken ?? '';
     // A cluster that was restored from a backup has a new id, and may lack the newest messages and positions.
@@ -330,12 +331,12 @@ export class MessageLoader {
     const all = isSameCluster ? [...response, ...this.#newerThan(response, asOf)] : response;
     // In the first load, start from an empty window. Otherwise the range of the cached messages would decide
     // which of the new messages are shown.
-    const before = this.#guard.hasLoaded ? end.peek() : MessageWindow.empty;
+    const before = this.#guard.hasLoaded ? mainWindow.peek() : MessageWindow.empty;
     if (!isSameCluster) this.#messages.clearJoins();
     this.#guard.recordLoad(source);
     this.#messages.lowestPagePosition = asOf;
     for (const page of pages) this.#recordPage(page);
-    end.value = before.replacedBy(all, olderToken !== '');
+    mainWindow.value = before.replacedBy(all, olderToken !== '');
     this.#olderToken = olderToken;
     this.error.value = null;
     this.loading.value = null;
@@ -350,7 +351,7 @@ export class MessageLoader {
   // sent may be known only from the send's response, because its event has not arrived yet.
   #newerThan(response: readonly Message[], asOf: bigint): readonly Message[] {
     const newest = response.at(-1)?.id ?? 0n;
-    return this.#messages.end.peek().all.filter((message) => message.id > asOf && message.id > newest);
+    return this.#messages.mainWindow.peek().all.filter((message) => message.id > asOf && message.id > newest);
   }
 
   // The cached newest page, which lets the conversation open while no node is reachable. Threads and previews
@@ -362,14 +363,14 @@ export class MessageLoader {
       this.#context.store,
       `${this.#context.account.toString()}.c${id.toString()}`,
       ListMessagesResponseSchema,
-      () => ({ messages: this.#messages.end.peek().all.slice(-kPageSize) }),
+      () => ({ messages: this.#messages.mainWindow.peek().all.slice(-kPageSize) }),
     ));
   }
 
   async #showCached(): Promise<void> {
-    const { end } = this.#messages;
-    const isNeeded = (): boolean => this.loading.peek() === 'first' && end.peek().all.length === 0;
+    const { mainWindow } = this.#messages;
+    const isNeeded = (): boolean => this.loading.peek() === 'first' && mainWindow.peek().all.length === 0;
     const cached = isNeeded() ? await this.#cache?.loadCached() : undefined;
-    if (cached && isNeeded()) end.value = MessageWindow.of(cached.messages, false);
+    if (cached && isNeeded()) mainWindow.value = MessageWindow.of(cached.messages, false);
   }
 }

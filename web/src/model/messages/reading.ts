@@ -70,7 +70,7 @@ export class Reading {
 
   // Records which message is the newest when the conversation is opened. Called after the first load.
   begin(): void {
-    this.#openedAt = this.#messages.end.peek().all.at(-1)?.id ?? 0n;
+    this.#openedAt = this.#messages.mainWindow.peek().all.at(-1)?.id ?? 0n;
   }
 
   pauseForJump(openedItem?: bigint): void {
@@ -97,7 +97,7 @@ export class Reading {
   }
 
   // Moves the "New messages" divider to the first unseen one of `messages`, and returns that message.
-  moveDivider(messages = this.#messages.end.peek().all): Message | undefined {
+  moveDivider(messages = this.#messages.mainWindow.peek().all): Message | undefined {
     const first = messages.find((message) => this.#isUnseen(message));
     if (first) this.firstUnreadKey.value = this.#shown.keyOf(first);
     return first;
@@ -138,7 +138,7 @@ export class Reading {
   markAllSeen(): void {
     if (this.#options.isPreview) return;
     this.#pause.value = undefined;
-    const { all, hasOlderPages } = this.#messages.end.peek();
+    const { all, hasOlderPages } = this.#messages.mainWindow.peek();
     const left = this.#options.unreadCount() - this.#unreadIn(all).length;
     const isAbove = !this.#options.advance && hasOlderPages && this.#mayBeUnreadAbove(all, left);
     this.#markRead(all.filter((message) => this.#isUnseen(message)));
@@ -193,7 +193,7 @@ export class Reading {
   }
 
   #countUnseen(): UnseenMessages {
-    const { all, first, last } = this.#messages.end.value;
+    const { all, first, last } = this.#messages.mainWindow.value;
     const unseenIn = (messages: readonly Message[]) => messages.filter((message) => this.#isUnseen(message));
     if (this.#messages.excerpt.value) return { above: 0, shown: new Set(), below: unseenIn(all).length };
     return {

@@ -278,10 +278,10 @@ export class ConversationTimeline implements Timeline {
   }
 
   async jumpTo(id: bigint, { isActivity }: JumpOptions = {}): Promise<Outcome> {
-    const { end, excerpt } = this.#loaded;
+    const { mainWindow, excerpt } = this.#loaded;
     this.#reading.pauseForJump(isActivity ? id : undefined);
-    if (end.peek().covers(id)) {
-      if (end.peek().find(id) || id === this.threadId) this.#loader.excerpt.close();
+    if (mainWindow.peek().covers(id)) {
+      if (mainWindow.peek().find(id) || id === this.threadId) this.#loader.excerpt.close();
     } else if (!excerpt.peek()?.find(id)) {
       const outcome = await toEmptyOutcome(this.#loader.excerpt.open(id, id !== this.threadId));
       if (!outcome.ok) return outcome;
@@ -294,7 +294,7 @@ export class ConversationTimeline implements Timeline {
     const startAt = { seconds: BigInt(Math.floor(time.getTime() / 1000)) };
     const found = await toOutcome(
       this.#loader.page({ startAt, newestFirst: false, pageSize: 1 }),
-      ({ messages }) => (messages[0] ?? this.#loaded.end.peek().all.at(-1))?.id,
+      ({ messages }) => (messages[0] ?? this.#loaded.mainWindow.peek().all.at(-1))?.id,
     );
     if (!found.ok) return found;
     if (found.value === undefined) return notFound('There are no messages here yet.');
@@ -313,15 +313,16 @@ export class ConversationTimeline implements Timeline {
   // Chooses the message at which the timeline opens, and shows only a small range of the loaded messages around it.
   #moveToStart(): StartPosition {
     const { at } = this.#options;
-    const { end, excerpt } = this.#loaded;
-    const lacksUnread = at !== undefined && this.#reading.missingUnread(end.peek().all.slice().reverse()) > 0;
+    const { mainWindow, excerpt } = this.#loaded;
+    const lacksUnread =
+      at !== undefined && this.#reading.missingUnread(mainWindow.peek().all.slice().reverse()) > 0;
     const firstUnread = lacksUnread ? undefined : this.#reading.moveDivider();
     this.#reading.begin();
     const target = at ?? this.#anchor?.messageId;
     const isFound =
       target !== undefined && (this.#loaded.shown.peek().find(target) ?? target === this.threadId);
     if (!isFound) this.#loader.excerpt.close();
-    if (!excerpt.peek()) end.value = end.peek().startingAt(isFound ? target : firstUnread?.id);
+    if (!excerpt.peek()) mainWindow.value = mainWindow.peek().startingAt(isFound ? target : firstUnread?.id);
     if (!isFound) return { kind: 'default', ...(at !== undefined && { problem: kNotVisible }) };
     return this.#anchor ? { kind: 'anchor', anchor: this.#anchor } : { kind: 'message', messageId: target };
   }
