@@ -77,6 +77,20 @@ TEST(DownloadHeaders, DeclareUtf8OnlyForTextThatIsUtf8) {
       << "the sample must not end inside a character";
 }
 
+TEST(DownloadHeaders, IgnoreRangeThatIsInvalid) {
+  const auto status_for = [](const std::string& range) {
+    return gateway::make_download_head({.range = range}, {"a.txt", "text/plain", 10}).response.status;
+  };
+  for (const char* const invalid :
+       {"bytes=-", "bytes=-x", "bytes=x-", "bytes=2-x", "bytes=5-4", "lines=1-2"}) {
+    EXPECT_EQ(status_for(invalid), 200U) << invalid;
+  }
+  for (const char* const valid : {"bytes=-1", "bytes=-99", "bytes=9-", "bytes=4-4"}) {
+    EXPECT_EQ(status_for(valid), 206U) << valid;
+  }
+  EXPECT_EQ(status_for("bytes=-0"), 416U);
+}
+
 TEST_F(Downloads, SucceedsWhileStaleReadsLagBehind) {
   api_.node.freeze_stale_reads(true);
   ASSERT_TRUE(write_chunk(1));

@@ -100,13 +100,19 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_range(std::string_v
   if (!header.starts_with(kUnit) || dash == std::string_view::npos || size_bytes == 0) {
     return std::nullopt;
   }
-  const auto first = base::parse_decimal<std::uint64_t>(header.substr(kUnit.size(), dash - kUnit.size()));
-  const auto last =
-      dash + 1 == header.size() ? UINT64_MAX : base::parse_decimal<std::uint64_t>(header.substr(dash + 1));
-  if (last && dash == kUnit.size()) {
-    return std::pair(size_bytes - std::min(size_bytes, *last), size_bytes);
+  const std::string_view before_dash = header.substr(kUnit.size(), dash - kUnit.size());
+  const std::string_view after_dash = header.substr(dash + 1);
+  if (before_dash.empty()) {
+    // A range such as "bytes=-500" asks for the last 500 bytes.
+    const auto suffix_bytes = base::parse_decimal<std::uint64_t>(after_dash);
+    if (!suffix_bytes) {
+      return std::nullopt;
+    }
+    return std::pair(size_bytes - std::min(size_bytes, *suffix_bytes), size_bytes);
   }
-  if (!first || last < first) {
+  const auto first = base::parse_decimal<std::uint64_t>(before_dash);
+  const auto last = after_dash.empty() ? UINT64_MAX : base::parse_decimal<std::uint64_t>(after_dash);
+  if (!first || !last || *last < *first) {
     return std::nullopt;
   }
   return std::pair(std::min(*first, size_bytes), std::min(*last, size_bytes - 1) + 1);
