@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <chrono>
 #include <fstream>
+#include <iterator>
 #include <memory>
 #include <sstream>
 #include <tuple>
@@ -43,20 +44,6 @@ base::Address local_address_of(const base::FileDescriptor& socket) {
   return ::getsockname(socket.fd(), address, &size) == 0 ? numeric_address(address) : base::Address();
 }
 
-// Returns the name of the interface with the IPv4 default route, or an empty string.
-std::string default_route_interface() {
-  std::ifstream routes("/proc/net/route");
-  for (std::string line; std::getline(routes, line);) {
-    std::istringstream columns(line);
-    std::string name;
-    std::string destination;
-    if (columns >> name >> destination && destination == "00000000") {
-      return name;
-    }
-  }
-  return {};
-}
-
 std::expected<base::FileDescriptor, int> bind_socket(const std::string& host, std::uint16_t port) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
@@ -83,13 +70,28 @@ std::expected<base::FileDescriptor, int> bind_socket(const std::string& host, st
 
 }  // namespace
 
+std::string find_default_route_interface(std::istream& routing_table) {
+  constexpr std::size_t kMaskColumn = 7;
+  for (std::string line; std::getline(routing_table, line);) {
+    std::istringstream words(line);
+    const std::vector<std::string> columns(std::istream_iterator<std::string>(words), {});
+    // Compare the mask and not the destination. A VPN often adds a route to 0.0.0.0/1, which has the same
+    // destination as the default route.
+    if (columns.size() > kMaskColumn && columns[kMaskColumn] == "00000000") {
+      return columns.front();
+    }
+  }
+  return {};
+}
+
 std::vector<std::string> find_own_addresses() {
   ifaddrs* first = nullptr;
   if (::getifaddrs(&first) != 0) {
     return {};
   }
   const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(first, &::freeifaddrs);
-  const std::string preferred = default_route_interface();
+  std::ifstream routing_table("/proc/net/route");
+  const std::string preferred = find_default_route_interface(routing_table);
   std::vector<std::tuple<bool, bool, std::size_t, std::string>> ranked;
   for (const ifaddrs* each = first; each != nullptr; each = each->ifa_next) {
     const int family = each->ifa_addr != nullptr ? each->ifa_addr->sa_family : AF_UNSPEC;

@@ -4,12 +4,17 @@
 
 #include <chrono>
 #include <expected>
+#include <iosfwd>
 #include <string>
 #include <vector>
 
 #include "base/net/address.h"
 
 namespace parley::cli::setup {
+
+// Returns the name of the interface with the IPv4 default route, or an empty string if there is no such
+// route. `routing_table` has the format of /proc/net/route.
+[[nodiscard]] std::string find_default_route_interface(std::istream& routing_table);
 
 // Returns the IP addresses of the interfaces that are up, without loopback and link-local addresses. IPv4
 // comes before IPv6, and within each, the interface with the IPv4 default route comes first.
