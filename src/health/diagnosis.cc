@@ -55,8 +55,9 @@ std::string remedy_for_no_writes(const std::vector<NodeObservation>& nodes) {
            "let them rejoin; check their data disks; if their data is lost, see --recover-alone in the "
            "manual's page \"Recover from a disaster\"";
   }
-  return "start the missing nodes; if a majority is permanently lost, see --recover-alone in the manual's "
-         "page \"Recover from a disaster\"";
+  return "start the missing nodes; if they are already running, check the network and the firewall between "
+         "the nodes; if a majority is permanently lost, see --recover-alone in the manual's page \"Recover "
+         "from a disaster\"";
 }
 
 Finding check_majority(const std::vector<NodeObservation>& nodes, bool is_writable,

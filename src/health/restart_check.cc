@@ -71,8 +71,9 @@ void check_majority_without_self(const RestartSituation& situation, std::size_t 
   // this node is back.
   const std::size_t needed = std::min(voters / 2 + 1, voters - 1);
   if (reliable < needed) {
-    obstacles.push_back(fmt::format("{}, so the other voters would have no majority without this node",
-                                    fmt::join(weaknesses, ", and ")));
+    const char* const consequence = voters == 2 ? "the chat might not resume when this node is back"
+                                                : "the other voters would have no majority without this node";
+    obstacles.push_back(fmt::format("{}, so {}", fmt::join(weaknesses, ", and "), consequence));
   }
 }
 

@@ -118,6 +118,7 @@ TEST(Diagnosis, SuggestsStartingNodesOnlyIfThatCanRestoreTheMajority) {
         .remedy;
   };
   EXPECT_TRUE(remedy(std::nullopt).starts_with("start the missing nodes"));
+  EXPECT_TRUE(remedy(std::nullopt).contains("check the network")) << "node 3 may only be cut off";
   EXPECT_TRUE(remedy(NodeReport{.is_writable = false, .has_no_cluster = true})
                   .contains("without this cluster's data"));
 }

@@ -77,6 +77,13 @@ TEST(RestartCheck, OneOrTwoVotersMayRestartWithAPause) {
   EXPECT_FALSE(check_restart(learner).interrupts_chat);
 }
 
+TEST(RestartCheck, OneOfTwoVotersWaitsForTheOtherSoThatTheChatResumes) {
+  RestartSituation situation = healthy_cluster(2);
+  situation.nodes.back().report.reset();
+  EXPECT_THAT(obstacles_in(situation),
+              ElementsAre("node 2 does not respond, so the chat might not resume when this node is back"));
+}
+
 TEST(RestartCheck, WaitsForAJoiningNodeUnlessItIsDown) {
   RestartSituation situation = healthy_cluster(3, 1);
   EXPECT_THAT(obstacles_in(situation), ElementsAre(HasSubstr("node 4 is joining")));
