@@ -15,8 +15,8 @@
 namespace parley::parleyd {
 namespace {
 
-// The titles of the sections of --help. Each title that is not empty must end in "options", because
-// packaging/man_pages_and_completions.py recognizes a section by that word.
+// The titles of the sections of --help. Each title that is not empty must be one word followed by
+// "options", because packaging/man_pages_and_completions.py recognizes a section by that form.
 constexpr const char* kGeneralGroup = "";
 constexpr const char* kClusterGroup = "Cluster options";
 constexpr const char* kNetworkGroup = "Network options";

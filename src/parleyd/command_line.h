@@ -16,8 +16,8 @@ struct Setting {
   std::string location;  // For error messages, such as "--client" or "parleyd.toml, line 3: client".
 };
 
-// The key is the flag's name without its dashes, which is also its key in the file. A boolean setting is
-// present only if it is true.
+// The settings by name. A setting has the same name in the configuration file as on the command line, apart
+// from the flag's leading "--". A boolean setting is present only if it is true.
 using Settings = std::map<std::string, Setting, std::less<>>;
 
 // A request to print `text` and exit instead of running the node.

@@ -217,7 +217,7 @@ operations::OperationsSettings operations_settings(const Options& options, const
       .acme = options.acme,
       .backups = options.backups,
       .file_store = options.file_store,
-      .backup_key_file = options.restore_repository.key_file,
+      .backup_key_file = options.repository_settings.key_file,
       .push_contact = options.push_contact,
       .renew_peer_connections = [&transport = network.transport] { return transport.renew_connections(); }};
   if (settings.acme) {

@@ -95,7 +95,7 @@ ProbedMember probe_member(const raft::Member& member, const StoredState& stored,
     probed.state = responds ? MemberState::unidentified : MemberState::unreachable;
   } else if (base::find_metric_label(metrics, "parley_cluster_info") != stored.cluster_id) {
     const bool is_writable = base::find_metric(metrics, "parley_writable") == 1;
-    probed.state = is_writable ? MemberState::other_cluster : MemberState::without_our_data;
+    probed.state = is_writable ? MemberState::in_other_writable_cluster : MemberState::without_our_data;
   } else {
     probed.state = MemberState::running;
     probed.accepts_writes = base::find_metric(metrics, "parley_writable") == 1;
@@ -114,7 +114,7 @@ ProbedMember probe_member(const raft::Member& member, const StoredState& stored,
 bool ClusterProbe::has_majority() const {
   const auto is_available = [this](const raft::Member& voter) {
     const auto other = std::ranges::find(others, voter, &ProbedMember::member);
-    return other == others.end() ? !has_lost_log : other->is_reachable();
+    return other == others.end() ? !has_rolled_back_log : other->is_reachable();
   };
   const auto has_quorum = [&](const std::vector<raft::Member>& voters) {
     return voters.empty() || 2 * std::ranges::count_if(voters, is_available) > std::ssize(voters);
@@ -144,12 +144,13 @@ std::optional<ClusterProbe> probe_cluster(wal::FileSystem& files, const Options&
   const StoredState stored =
       read_state(folder + "/" + (state_file.empty() ? node::kInitialStateFile : state_file));
   std::error_code ignored;
-  ClusterProbe probe{.configuration = log.configurations.empty() ? log.compaction.configuration
-                                                                 : log.configurations.back().configuration,
-                     .self = {options.id, recovered->incarnation},
-                     .has_lost_log = std::filesystem::exists(folder + "/" + node::kWipeMarkerFile, ignored),
-                     .has_state = stored.applied > 0,
-                     .applied = stored.applied};
+  ClusterProbe probe{
+      .configuration =
+          log.configurations.empty() ? log.compaction.configuration : log.configurations.back().configuration,
+      .self = {options.id, recovered->incarnation},
+      .has_rolled_back_log = std::filesystem::exists(folder + "/" + node::kWipeMarkerFile, ignored),
+      .has_state = stored.applied > 0,
+      .applied = stored.applied};
   std::vector<std::future<ProbedMember>> probes;
   for (const raft::Member& member : raft::all_members(probe.configuration)) {
     if (member.incarnation == probe.self.incarnation && member != probe.self) {

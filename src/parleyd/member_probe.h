@@ -16,9 +16,12 @@ namespace parley::parleyd {
 
 enum class MemberState : std::uint8_t {
   unreachable,  // The member does not respond, or its address is unknown.
-  // The node at the member's address has been wiped, or belongs to another cluster that accepts no writes.
+  // The node at the member's address has no data of this cluster, and accepts no writes. For example, the
+  // node has been wiped.
   without_our_data,
-  other_cluster,  // The node at the member's address belongs to another cluster, which accepts writes.
+  // The node at the member's address accepts writes for another cluster. That cluster may be this chat after
+  // an earlier recovery, in which case a second recovery would split the chat.
+  in_other_writable_cluster,
   // The member responds on its peer port or client port, but its cluster id could not be read from its
   // metrics. For example, a firewall blocks the client port, or the member runs a release before 0.1.3, whose
   // metrics lack the id.
@@ -43,7 +46,7 @@ struct ClusterProbe {
   raft::Member self;
   // True if a marker file records that this node's log was rolled back. The node deletes its data at its next
   // start, so it does not count as an available voter.
-  bool has_lost_log = false;
+  bool has_rolled_back_log = false;
   bool has_state = false;     // False if the state is missing, empty or unreadable.
   std::uint64_t applied = 0;  // The last position that this node has applied.
   std::vector<ProbedMember> others;
@@ -53,8 +56,8 @@ struct ClusterProbe {
   // node and the running members.
   //
   // There is one exception. If this node is the only voter and no other member is reachable, the result is
-  // false, although this node would be a majority by itself. No other member is then known to be running, so
-  // there is no split to prevent.
+  // false, although this node would be a majority by itself. No other node is then known to be
+  // running this cluster. The caller checks separately for a former member that runs another cluster.
   [[nodiscard]] bool has_majority() const;
   // Returns a member that accepts writes, is healthy and has applied at least as much as this node, or null
   // if there is no such member.

@@ -231,7 +231,7 @@ Parsed<void> check_file_store_access(const Settings& settings,
     const auto& [key, message] = loaded.error();
     return setting_error(find_setting(settings, key == "backup-to" ? "file-store" : key), message);
   }
-  const auto backups = backup_repository::parse_s3_location(options.restore_repository.location);
+  const auto backups = backup_repository::parse_s3_location(options.repository_settings.location);
   if (backups && backups->bucket == loaded->location.bucket &&
       loaded->location.prefix.starts_with(backups->prefix)) {
     return setting_error(find_setting(settings, "file-store"),
@@ -263,7 +263,7 @@ Parsed<void> fill_file_store(const Settings& settings, Options& options) {
                                  : Parsed<void>();
   }
   operations::FileStoreSettings store{
-      .s3 = options.restore_repository,
+      .s3 = options.repository_settings,
       .place = place.text == "nodes" ? operations::FilePlace::nodes : operations::FilePlace::store};
   store.s3.location = base::trimmed(location.text);
   store.cache_bytes = cache_bytes.value_or(store.cache_bytes);
@@ -278,7 +278,7 @@ Parsed<void> fill_operations_options(const Settings& settings, Options& options)
     return filled;
   }
   options.restore_name = base::trimmed(find_setting(settings, "restore-name").text);
-  options.restore_repository = backup_repository::read_repository_settings(lookup_in(settings));
+  options.repository_settings = backup_repository::read_repository_settings(lookup_in(settings));
   // --restore, --recover-alone and --set-aside exit without running the node, so skip the settings that only
   // a running node needs. Those settings may name a file, such as a key, that was lost in a disaster, and a
   // missing file must not prevent the recovery.

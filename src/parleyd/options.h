@@ -70,9 +70,9 @@ struct Options {
   std::string restore_file;  // The value of --restore, which may also be a folder or an s3:// address.
   // The name of the scheduled backup to restore. If empty, the newest one in the folder or bucket is used.
   std::string restore_name;
-  // The backup location, the backup key file and the S3 settings. Despite the field's name, these are not
-  // only for --restore: the file store and the background tasks use them too.
-  backup_repository::RepositorySettings restore_repository;
+  // The backup location, the backup key file and the S3 settings. --restore, the file store and the
+  // background tasks use them.
+  backup_repository::RepositorySettings repository_settings;
   std::string config_file;  // Empty without --config.
   // True if `cluster` was set explicitly, instead of defaulting to this node alone.
   bool has_cluster_list = false;

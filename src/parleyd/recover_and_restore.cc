@@ -77,7 +77,7 @@ std::string describe_probed(const ProbedMember& other, std::uint64_t applied_her
       return at + " does not respond";
     case MemberState::without_our_data:
       return at + " no longer has this cluster's data";
-    case MemberState::other_cluster:
+    case MemberState::in_other_writable_cluster:
       return at + " belongs to another cluster, which accepts writes";
     case MemberState::unidentified:
       return at + " responds, but did not report its cluster id";
@@ -114,7 +114,7 @@ bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
     return false;
   }
   if (!probe->has_majority() &&
-      std::ranges::count(probe->others, MemberState::other_cluster, &ProbedMember::state) > 0) {
+      std::ranges::count(probe->others, MemberState::in_other_writable_cluster, &ProbedMember::state) > 0) {
     fmt::print(stderr,
                "--recover-alone: a former member is running another cluster. If that cluster is this chat "
                "after a recovery or a restore, a second recovery would split the chat in two, so let this "
@@ -163,7 +163,7 @@ std::string advice_for_wrong_key(const backup_repository::RepositoryAccess& acce
 // Restores a scheduled backup from a folder or a bucket. The repository is opened first, so that a wrong key
 // or location does not even create the data folder.
 RestoreOutcome restore_from_repository(const Options& options) {
-  backup_repository::RepositorySettings settings = options.restore_repository;
+  backup_repository::RepositorySettings settings = options.repository_settings;
   settings.location = options.restore_file;
   outbound::Client client(options.outgoing);
   const auto access = backup_repository::prepare_access(settings, client);

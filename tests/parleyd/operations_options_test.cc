@@ -112,7 +112,7 @@ TEST(OperationsOptions, AMissingFileDoesNotPreventARecovery) {
   for (Arguments mode :
        {Arguments{"--recover-alone"}, {"--set-aside"}, {"--restore", "a.backup", "--force"}}) {
     mode.insert(mode.end(), broken.begin(), broken.end());
-    EXPECT_EQ(accepted_options(mode).restore_repository.key_file, "/absent");
+    EXPECT_EQ(accepted_options(mode).repository_settings.key_file, "/absent");
   }
 }
 
