@@ -6,7 +6,8 @@
 namespace parley::blobs {
 namespace {
 
-constexpr std::chrono::milliseconds kTick{50};  // The step interval while a put, fetch or survey is running.
+// How often BlobService::step() must run while a put, a fetch or a survey is in progress.
+constexpr std::chrono::milliseconds kStepInterval{50};
 constexpr std::chrono::milliseconds kReadPeerTimeout{500};
 // How long a catch-up waits for the peers' scrubber rounds. The wait restarts whenever a peer that lacks
 // blobs reports progress. A peer whose disk hangs reports no progress, and delays this node's readiness until
@@ -101,7 +102,7 @@ bool BlobService::advance_survey(CorrelationId correlation_id, Survey& survey) {
   if (env_.now() < survey.next_request_at) {
     return false;
   }
-  survey.next_request_at = env_.now() + kTick;
+  survey.next_request_at = env_.now() + kStepInterval;
   const bool is_for_catch_up = correlation_id == catch_up_survey_;
   const base::NodeId self = env_.members().self;
   bool is_waiting =
@@ -185,7 +186,8 @@ Time BlobService::step() {
     env_.warn(warning);
   }
   const bool is_idle = replicator_.is_idle() && fetcher_.is_idle() && surveys_.empty();
-  return std::min({next_checkpoint_at, scrubber_.next_step_at(), is_idle ? Time::max() : env_.now() + kTick});
+  return std::min(
+      {next_checkpoint_at, scrubber_.next_step_at(), is_idle ? Time::max() : env_.now() + kStepInterval});
 }
 
 }  // namespace parley::blobs

@@ -14,8 +14,8 @@
 
 namespace parley::blobs {
 
-// Whether `name`, an entry of the blobs folder, belongs to the store: a bucket, a journal file, or the marker
-// file of a cluster (see Store::claim()).
+// Whether `name`, an entry of the blobs folder, belongs to the store: a bucket, a journal file, or a marker
+// file that records which cluster the blobs belong to (see Store::claim()).
 [[nodiscard]] bool is_store_entry(const std::string& name);
 
 class Store {

@@ -58,7 +58,8 @@ void WriteQueue::add_beyond_limit(const Blob& blob, Done done) {
   }
   ++pending_count_;
   pending_bytes_ += queued_bytes(blob);
-  // A blob that has a file is written directly, so that a synced file is not replaced by an unsynced one.
+  // Only a small blob that is not on the disk yet may be written through a journal. A journal writes the
+  // blob's file without syncing it, and such a file must not replace one that is already synced.
   const bool is_new = store_.begin_write(blob.hash);
   waiting_.push_back({blob, std::move(done), is_new && blob.data.size_bytes() <= Journal::kMaxBlobBytes});
 }

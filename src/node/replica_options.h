@@ -30,10 +30,10 @@ struct ReplicaLimits {
   std::size_t max_reads = 16'384;
   // The most peer messages that may be queued for the core thread. Further messages are dropped.
   std::size_t max_peer_messages = 16'384;
-  // The limits on the number and on the total size of forwarded calls in progress. A node always forwards
-  // admin operations to the leader. It forwards other calls only while its own state is unusable. Each limit
-  // applies twice: to the calls that this node has forwarded, and, on the leader, to the calls that all other
-  // nodes together have forwarded to it.
+  // The limits on the number and on the total size of forwarded calls in progress. A node forwards the admin
+  // operations that only the leader can carry out. It forwards other calls only while its own state is
+  // unusable. Each limit applies twice: to the calls that this node has forwarded, and, on the leader, to the
+  // calls that all other nodes together have forwarded to it.
   std::size_t max_calls = 1024;
   std::size_t max_call_bytes = 32UL * 1024 * 1024;
   std::size_t reader_threads = 2;

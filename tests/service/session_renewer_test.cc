@@ -98,8 +98,9 @@ TEST(SessionRenewal, CallsDoNotWaitAndShareOneRenewal) {
   api.node.hold_requests(false);
 }
 
-// Many renewals can fall due at once: right after an upgrade all sessions are due, and all streams on a node
-// send their heartbeats together. The renewer must spread those renewals out without dropping any.
+// Right after an upgrade, all sessions are due for renewal. A stream renews its session when it sends a
+// heartbeat, and all streams on a node send their heartbeats together, so many renewals are requested at
+// once. The renewer must spread those renewals out without dropping any.
 TEST(SessionRenewal, LimitsConcurrentRenewalsButEventuallyRenewsAll) {
   Api api;
   std::vector<User> users;

@@ -23,8 +23,11 @@ namespace parley::chat {
 
 class StateHasher {
  public:
-  // The tables can put precomputed hash changes into `hints`, which spares this class from reading the rows.
-  // A connection has only one preupdate hook, so this class also passes each change on to `recorder`.
+  // Installs the preupdate hook of `db`. `recorder` needs to see the changed rows too, but a connection can
+  // have only one such hook, so this class passes each change on to `recorder`.
+  //
+  // The classes in chat/tables can put precomputed hash changes into `hints`, which spares this class from
+  // reading the rows.
   StateHasher(SQLite::Database& db, RowHashHints& hints, ChangeRecorder& recorder);
   StateHasher(const StateHasher&) = delete;
   StateHasher& operator=(const StateHasher&) = delete;
@@ -49,8 +52,10 @@ class StateHasher {
  private:
   void on_change(int operation, const char* table);
   // Adds `delta` to the running sum. If a rehash is in progress and has already scanned the changed row, also
-  // adds `delta` to the sum of that rehash. `is_new` says whether `delta` belongs to the row's new or old
-  // values. `delta` is nullopt if the row could not be read.
+  // adds `delta` to the sum of that rehash. That check needs the row's key, which is read from the new values
+  // if `is_new` is true, and otherwise from the old values.
+  //
+  // `delta` is nullopt if the row could not be read. The state hash then becomes unknown.
   void apply_delta(ReplicatedTable table, bool is_new, std::optional<std::uint64_t> delta);
 
   SQLite::Database& db_;

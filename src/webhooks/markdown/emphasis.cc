@@ -70,9 +70,11 @@ bool can_close_at(const MarkedLine& line, std::size_t at) {
 }
 
 // Returns the part of `run` that emphasis markers can surround, which may be empty. If a marker is not
-// allowed at the start or the end of `run`, that boundary moves inwards to a space where one is allowed. It
-// stops only at spaces, so that narrowing does not move a marker into a URL. `follows_marker` says that a
-// closing marker was written directly before `run`, so that no opening marker may be put there.
+// allowed at the start or the end of `run`, that boundary moves inwards to a space where a marker is
+// allowed. The boundary must be at a space, because any other place might be inside a URL.
+//
+// `follows_marker` is true if a closing marker was written directly before `run`. An opening marker is then
+// not allowed at the start of `run`.
 ByteRange narrow_to_words(const MarkedLine& line, ByteRange run, bool follows_marker) {
   ByteRange words = run;
   const auto is_start = [&](std::size_t at) {

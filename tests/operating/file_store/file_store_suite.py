@@ -53,7 +53,8 @@ class FileStoreSuite(FileStoreTest):
         self.assert_files_open(2)
         self.assertEqual(self.s3.downloads, downloads, "the second download comes from the cache")
 
-        # A node that lacks the setting stores an upload on the nodes, which then pass it on to the store.
+        # Node 3 restarts without the file-store setting, so it writes an upload to the nodes' disks instead. Nodes 1
+        # and 2 still have the setting, and move that upload to the file store.
         self.restart(3)
         self.wait_for_status("node 3 has no file-store setting")
         self.upload(2_000, node=3)

@@ -48,8 +48,8 @@ interface Envelope {
 
 export type TabRole = 'seeking' | 'following' | 'leading' | 'asleep';
 // The inputs of the election's state machine.
-// - leader: a message arrived from a leader tab, and the case `rival` does not apply.
-// - rival: this tab leads, and a message arrived from another leader tab. This tab outranks the other tab.
+// - leader: a message arrived from a leader tab that this tab must follow.
+// - rival: a message arrived from a leader tab that must step down, because this tab also leads and outranks it.
 // - left: the leader announced that it is leaving.
 // - timeout: none of the above happened within the current role's timeout.
 // - sleep, wake: the browser suspended or resumed this tab.

@@ -6,9 +6,9 @@
 // accepts any other response only if that response, together with the buffered events after it, includes every change
 // that the list already shows.
 //
-// A response is "complete" if all events after its position are still buffered and can be applied to it. After a
-// rejection the caller loads the list again. The guard accepts every complete response from an up-to-date node, so the
-// list cannot stay outdated.
+// After a rejection, the caller loads the list again. These retries end, because the guard accepts every complete
+// response from an up-to-date node. A response is "complete" if the feed still has all events after the response's
+// position, and the list can compute the effect of each of those events without another request.
 import type { WatchResponse } from '../../gen/parley/v1/api_pb';
 import type { LoadResult, ResponseSource } from '../common/cluster_reader';
 import type { EventHistory } from './event_feed';
