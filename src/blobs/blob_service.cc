@@ -6,7 +6,8 @@
 namespace parley::blobs {
 namespace {
 
-// How often BlobService::step() must run while a put, a fetch or a survey is in progress.
+// How often BlobService::step() must run while a put, a fetch or a survey is in progress. It is also the
+// interval at which a survey repeats its unanswered requests.
 constexpr std::chrono::milliseconds kStepInterval{50};
 constexpr std::chrono::milliseconds kReadPeerTimeout{500};
 // How long a catch-up waits for the peers' scrubber rounds. The wait restarts whenever a peer that lacks

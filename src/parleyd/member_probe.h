@@ -52,12 +52,13 @@ struct ClusterProbe {
   std::vector<ProbedMember> others;
 
   // Returns true if the cluster has a majority, or would have one again once this node is started.
-  // --recover-alone then refuses to run without --force, because a recovery would split the chat between this
-  // node and the running members.
+  // If the result is true, --recover-alone refuses to run without --force, because a recovery would split the
+  // chat between this node and the running members.
   //
   // There is one exception. If this node is the only voter and no other member is reachable, the result is
-  // false, although this node would be a majority by itself. No other node is then known to be
-  // running this cluster. The caller checks separately for a former member that runs another cluster.
+  // false, although this node would be a majority by itself. Recovery is allowed in that case, because no
+  // other node is known to be running this cluster. The caller checks separately for a former member that
+  // runs another cluster.
   [[nodiscard]] bool has_majority() const;
   // Returns a member that accepts writes, is healthy and has applied at least as much as this node, or null
   // if there is no such member.

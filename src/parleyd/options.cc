@@ -369,10 +369,11 @@ Parsed<Options> read_options(const Settings& settings) {
     return std::unexpected(std::move(checked).error());
   }
   auto listening = check_listen_conflicts(settings, options);
-  // Check whether this node's entry in --cluster names its client or HTTP port instead of its peer port. In a
-  // cluster of several nodes, that mistake is an error. For a single node it is only a warning, because no
-  // peer connects to that node. The exception is a single node with two conflicting listen addresses. Its
-  // start fails anyway, so the wrong port is reported as the likely cause.
+  // Check whether this node's entry in --cluster names its client or HTTP port instead of its peer port. That
+  // mistake is reported as an error in two cases:
+  // - The list has several nodes, so peers would connect to the wrong port.
+  // - Two listen addresses conflict. The start fails anyway, and the wrong port is the likely cause.
+  // Otherwise the mistake causes only a warning, because no peer connects to a single node.
   if (settings.contains("cluster") && (options.cluster.size() > 1 || !listening)) {
     if (const auto port_error = find_wrong_port_in_cluster(options)) {
       return setting_error(find_setting(settings, "cluster"), *port_error);

@@ -25,9 +25,9 @@ struct MethodInfo {
   bool is_node_local = false;
   // The method is accepted only on the admin socket, where the operator needs no token.
   bool is_admin_operation = false;
-  // The method concerns accounts or is needed for administration. With such a call, the transport passes
-  // to the service whether the call came over the admin socket and, for a write, the client's address and
-  // user agent.
+  // The method concerns accounts or is needed for administration. For such a method, the transport reports
+  // whether the call came over the admin socket. If the call is a write, the transport also reports the
+  // client's address and user agent.
   bool is_account_related = false;
 };
 

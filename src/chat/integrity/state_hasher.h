@@ -52,8 +52,8 @@ class StateHasher {
  private:
   void on_change(int operation, const char* table);
   // Adds `delta` to the running sum. If a rehash is in progress and has already scanned the changed row, also
-  // adds `delta` to the sum of that rehash. That check needs the row's key, which is read from the new values
-  // if `is_new` is true, and otherwise from the old values.
+  // adds `delta` to the sum of that rehash. The row's key shows whether the rehash has scanned the row.
+  // The key is taken from the row's new values if `is_new` is true, and otherwise from its old values.
   //
   // `delta` is nullopt if the row could not be read. The state hash then becomes unknown.
   void apply_delta(ReplicatedTable table, bool is_new, std::optional<std::uint64_t> delta);

@@ -29,8 +29,8 @@ async function show(name: string): Promise<void> {
     document.body,
   );
   // Wait for four frames, because effects such as syntax highlighting start only after the first frame.
-  // A message with many code blocks is not fully highlighted by then. The remaining blocks need not be measured: each
-  // is highlighted in a task of its own, so their times do not add up to one long pause.
+  // A message with many code blocks may not be fully highlighted by then. The remaining blocks need not be measured:
+  // each is highlighted in a task of its own, so their times do not add up to one long pause.
   for (let frame = 0; frame < 4; frame += 1) await new Promise(requestAnimationFrame);
 }
 
