@@ -1,4 +1,4 @@
-// Tests the deletion of files from state format 4 on: which files are deleted, what remains of a deleted
+// Tests file deletion in state format 4 and later: which files are deleted, what remains of a deleted
 // file, and which accounts receive events about the deletion.
 #include <gmock/gmock.h>
 

@@ -14,13 +14,13 @@ let ids: bigint[]; // The message with the id `ids[n]` has the body n.
 let beforeDeletions: bigint;
 let afterFirstDeletion: bigint;
 
-// Makes the node answer from `position`, or from the end of the log if that is undefined.
-function answerFrom(position: bigint | undefined): void {
+// Makes the node answer reads with its state as of `position`, or with its newest state if `position` is undefined.
+function answerAsOf(position: bigint | undefined): void {
   cluster.node(0).appliedTo = position;
 }
 
-async function refreshFrom(position: bigint | undefined): Promise<void> {
-  answerFrom(position);
+async function refreshAsOf(position: bigint | undefined): Promise<void> {
+  answerAsOf(position);
   await timeline.refresh();
 }
 
@@ -28,7 +28,7 @@ async function refreshFrom(position: bigint | undefined): Promise<void> {
 async function resync(): Promise<void> {
   const node = cluster.node(0);
   cluster.change(() => (node.state = 'down'));
-  answerFrom(ids[990]);
+  answerAsOf(ids[990]);
   await until(() => tab.app.connection.value.kind === 'reconnecting');
   cluster.horizon = cluster.sendFrom('alice', 'bob', 'missed').id;
   node.state = 'up';
@@ -47,7 +47,7 @@ beforeEach(async () => {
   cluster.deleteBy('alice', [ids[30]!, ids[110]!, ids[910]!, ids[925]!]);
   tab = FakeBrowser.of(cluster).openTab();
   await tab.signIn('alice');
-  answerFrom(ids[990]);
+  answerAsOf(ids[990]);
   timeline = (await tab.open('bob')) as ConversationTimeline;
 });
 afterEach(() => {
@@ -55,9 +55,9 @@ afterEach(() => {
 });
 
 test('an excerpt that is newer than the main window is not rolled back', async () => {
-  answerFrom(undefined);
+  answerAsOf(undefined);
   await timeline.jumpTo(ids[35]!);
-  await refreshFrom(beforeDeletions);
+  await refreshAsOf(beforeDeletions);
   expect(bodies(timeline)).toContain('35');
   expect(bodies(timeline)).not.toContain('30');
 });
@@ -67,35 +67,35 @@ test.each([
   { load: 'loadNewer', target: 80, deleted: '110', neighbor: '111' },
 ] as const)('a page from $load is not rolled back', async ({ load, target, deleted, neighbor }) => {
   await timeline.jumpTo(ids[target]!);
-  answerFrom(undefined);
+  answerAsOf(undefined);
   await timeline[load]();
-  await refreshFrom(beforeDeletions);
+  await refreshAsOf(beforeDeletions);
   expect(bodies(timeline)).toContain(neighbor);
   expect(bodies(timeline)).not.toContain(deleted);
 });
 
 test('a page from a lagging node does not allow a rollback of the other pages', async () => {
-  answerFrom(undefined);
+  answerAsOf(undefined);
   await timeline.jumpTo(ids[35]!);
-  answerFrom(ids[990]);
+  answerAsOf(ids[990]);
   await timeline.loadNewer();
-  await refreshFrom(beforeDeletions);
+  await refreshAsOf(beforeDeletions);
   expect(bodies(timeline)).toContain('60');
   expect(bodies(timeline)).not.toContain('30');
 });
 
 test('an excerpt is not rolled back after it is merged into the main window', async () => {
-  answerFrom(undefined);
+  answerAsOf(undefined);
   await timeline.jumpTo(ids[920]!);
   await timeline.loadNewer();
-  await refreshFrom(beforeDeletions);
+  await refreshAsOf(beforeDeletions);
   expect(bodies(timeline)).toEqual(expect.arrayContaining(['911', '960']));
   expect(bodies(timeline)).not.toContain('910');
 });
 
 // The refresh loads so many messages that the main window then covers the excerpt.
 test('a merge with a main window that covers the excerpt keeps the shown messages', async () => {
-  answerFrom(undefined);
+  answerAsOf(undefined);
   await timeline.jumpTo(ids[700]!);
   const shown = bodies(timeline);
   await timeline.refresh();
@@ -103,9 +103,9 @@ test('a merge with a main window that covers the excerpt keeps the shown message
 });
 
 test('a merge with an outdated main window does not roll back the excerpt', async () => {
-  answerFrom(undefined);
+  answerAsOf(undefined);
   await timeline.jumpTo(ids[900]!);
-  await refreshFrom(beforeDeletions);
+  await refreshAsOf(beforeDeletions);
   await timeline.loadNewer();
   expect(bodies(timeline)).toContain('911');
   expect(bodies(timeline)).not.toContain('910');
@@ -113,11 +113,11 @@ test('a merge with an outdated main window does not roll back the excerpt', asyn
 
 test('a page from a lagging node does not roll back the main window in a merge', async () => {
   timeline.close();
-  answerFrom(afterFirstDeletion);
+  answerAsOf(afterFirstDeletion);
   timeline = (await tab.open('bob')) as ConversationTimeline;
-  answerFrom(undefined);
+  answerAsOf(undefined);
   await timeline.jumpTo(ids[935]!);
-  answerFrom(beforeDeletions);
+  answerAsOf(beforeDeletions);
   await timeline.loadNewer();
   expect(bodies(timeline)).toEqual(expect.arrayContaining(['935', '971']));
   expect(bodies(timeline)).not.toContain('970');
@@ -135,40 +135,40 @@ test.each([915, 935])('an older page that arrives after a jump to %i rolls nothi
   };
   const olderPage = timeline.loadOlder();
   await until(() => isHeld);
-  answerFrom(undefined);
+  answerAsOf(undefined);
   await timeline.jumpTo(ids[target]!);
-  answerFrom(beforeDeletions);
+  answerAsOf(beforeDeletions);
   hasJumped = true;
   await olderPage;
-  answerFrom(undefined);
+  answerAsOf(undefined);
   await timeline.loadNewer();
   expect(bodies(timeline)).toEqual(expect.arrayContaining(['924', '926']));
   expect(bodies(timeline)).not.toContain('925');
 });
 
 test('an older page of the main window is not rolled back', async () => {
-  answerFrom(undefined);
+  answerAsOf(undefined);
   await timeline.loadOlder();
   await timeline.loadOlder();
-  await refreshFrom(beforeDeletions);
+  await refreshAsOf(beforeDeletions);
   expect(bodies(timeline)).toContain('909');
   expect(bodies(timeline)).not.toContain('910');
 
   // An up-to-date response is still accepted.
-  await refreshFrom(undefined);
+  await refreshAsOf(undefined);
   expect(bodies(timeline)).not.toContain('970');
 });
 
 test('the newer pages of a reload are not rolled back', async () => {
   let reads = 0;
   cluster.onCall = (_, name) => {
-    if (name === 'listMessages') answerFrom(++reads === 1 ? undefined : ids[995]);
+    if (name === 'listMessages') answerAsOf(++reads === 1 ? undefined : ids[995]);
     return undefined;
   };
   await timeline.refresh();
   expect(reads).toBe(2);
   cluster.onCall = undefined;
-  await refreshFrom(beforeDeletions);
+  await refreshAsOf(beforeDeletions);
   expect(bodies(timeline)).toContain('971');
   expect(bodies(timeline)).not.toContain('970');
 });
@@ -179,12 +179,12 @@ test('an event that was applied to the main window after a gap is not rolled bac
   // deletion event arrives.
   let isHeld = true;
   cluster.onCall = (_, name) => (name === 'listMessages' ? until(() => !isHeld) : undefined);
-  answerFrom(undefined);
+  answerAsOf(undefined);
   cluster.deleteBy('alice', [ids[980]!]);
   await until(() => !bodies(timeline).includes('980'));
   await resync();
   isHeld = false;
-  await refreshFrom(beforeEvent);
+  await refreshAsOf(beforeEvent);
   expect(bodies(timeline)).toContain('981');
   expect(bodies(timeline)).not.toContain('980');
 });
@@ -192,20 +192,20 @@ test('an event that was applied to the main window after a gap is not rolled bac
 test('an event that was applied to an excerpt is not rolled back', async () => {
   await timeline.jumpTo(ids[60]!);
   const beforeEvent = cluster.position;
-  answerFrom(undefined);
+  answerAsOf(undefined);
   cluster.deleteBy('alice', [ids[61]!]);
   await until(() => !bodies(timeline).includes('61'));
   await resync();
-  await refreshFrom(beforeEvent);
+  await refreshAsOf(beforeEvent);
   expect(bodies(timeline)).toContain('60');
   expect(bodies(timeline)).not.toContain('61');
 });
 
 test('an excerpt from a lagging node catches up when the node does', async () => {
   await timeline.jumpTo(ids[35]!);
-  await refreshFrom(beforeDeletions);
+  await refreshAsOf(beforeDeletions);
   expect(bodies(timeline)).toContain('30');
-  answerFrom(undefined);
+  answerAsOf(undefined);
   await until(() => !bodies(timeline).includes('30'));
   expect(bodies(timeline)).toContain('35');
 });

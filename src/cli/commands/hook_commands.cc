@@ -308,8 +308,7 @@ Command& add_command_for_one_hook(Command& hook, const HookArgsPtr& args, const 
 void add_existing_hook_commands(Command& hook, const HookArgsPtr& args) {
   Command& updating =
       add_command_for_one_hook(hook, args, "set", "Change a hook's URL or description", update_hook);
-  // The help text ends with an example command line. Add the option that this subcommand needs to that
-  // example.
+  // The footer ends with an example command line, which is incomplete without an option to change.
   updating.footer += " --url https://bot.example.org/v2/deploy";
   updating.options = {{.name = "--url",
                        .value_name = "URL",

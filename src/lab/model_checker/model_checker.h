@@ -51,8 +51,8 @@ struct TraceStep {
 struct Violation {
   Property property = Property::core_invariants;
   std::string explanation;
-  // A shortest path from the initial state to the violation. Only the steps that change a node's state count
-  // towards the length of a path.
+  // A shortest path from the initial state to the violation. A path's length is the number of its steps that
+  // change a node. Steps in which a node only sends a response are not counted.
   std::vector<TraceStep> trace;
 };
 

@@ -133,8 +133,8 @@ void ModelNode::expire_lease() {
   core_.may_campaign(true);
 }
 
-// Acts as if the election timeout had expired, so that the node campaigns. Without Bounds::pre_vote, it also
-// passes the core a granted pre-vote from the other nodes at once, whatever their state.
+// Acts as if the election timeout had expired, so that the node campaigns. The core always begins with a
+// pre-vote. If Bounds::pre_vote is off, the model skips that phase by faking the other nodes' grants.
 void ModelNode::time_out() {
   expire_lease();
   core_.campaign();

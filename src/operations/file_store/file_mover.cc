@@ -17,7 +17,8 @@ namespace {
 
 using node::FilePhase;
 
-// Returns the highest hash in `bucket`. As `copied_through`, it means that the whole bucket has been copied.
+// Returns the highest possible hash in `bucket`. Storing this hash in FileStorageRecord::copied_through marks
+// the whole bucket as copied.
 base::BlobHash end_of_bucket(unsigned bucket) {
   base::BlobHash hash;
   hash.bytes.fill(0xff);

@@ -22,8 +22,8 @@ class DiskLatencyComparison {
   // node's disk has had writes pending and has completed none of them. On a leader, this may append a probe
   // (an empty entry) to the log.
   void tick(Core& core, std::uint64_t blocked_ticks);
-  // Call this when this node's disk completes a write. It discards the current probe, because the disk is no
-  // longer blocked.
+  // Call this when this node's disk completes a write. The disk is no longer blocked, so the followers'
+  // times for the current probe are forgotten.
   void own_write_completed();
 
   // Returns true if the voters with a better disk form a majority without this node. A smaller group could

@@ -5,7 +5,7 @@
 
 namespace parley::service {
 
-// Returns a resolver that treats a user id as an account name if it is a valid name exactly as written. So
+// Returns a resolver that turns <@NAME> into a mention if NAME is a valid account name in lower case. So
 // <@ann> mentions the account ann, whereas a Slack id such as <@U024BE7LH> has capitals and stays text. The
 // resolver reads no state and resolves no channel ids.
 [[nodiscard]] webhooks::IdResolver name_resolver();

@@ -129,7 +129,8 @@ class SimulatedNode {
     bool has_begun = false;
   };
 
-  // Called when the process begins `work`. If a crash is armed for that work, injects the disk fault.
+  // Called when the process begins `work`. If a crash is armed for that work, this sets the disk operation
+  // at which the crash will happen.
   void begin_disk_work(DiskWork work);
   void restart_later();
   // Called when the node learns that it was removed from the cluster. The process exits and never restarts on

@@ -1,6 +1,6 @@
 // DeferredChangeTable queues the sends, edits and retractions whose effect on activity items is left to Sweep
-// commands. It also stores how much of the item budget is spent, and which room a Sweep worked on last. The
-// tables exist from state format 5 on. Private to chat, and used only on the thread that owns the Store.
+// commands. It also stores how much of the item budget is spent, and which room a Sweep worked on last. Its
+// SQL tables were added in state format 5. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <cstddef>
