@@ -24,8 +24,8 @@ struct Sql {
 
 class Statements {
  public:
-  // `format` refers to the state's current format, which can change later. `added_in` is the format that
-  // added the tables.
+  // `format` is the state's current format. This object keeps the reference, and so sees later changes of the
+  // format. `added_in` is the format that added the tables on which this object's statements operate.
   Statements(SQLite::Database& db, const StateFormat& format, StateFormat added_in)
       : db_(db), format_(format), added_in_(added_in) {}
 

@@ -229,8 +229,8 @@ void Demo::add_event(TimelineEvent event) {
   if (event.text.starts_with(kFailurePrefix) && phase_ != Phase::finished) {
     failure_ = event.text.substr(kFailurePrefix.size());
     if (phase_ == Phase::starting) {
-      // The demo needs all of its nodes. A new cluster does not even form without them, and the resulting
-      // timeout would hide the cause.
+      // Abort at once, because a new cluster cannot form if even one of its nodes has failed. If the demo
+      // kept waiting for the cluster, it would report a timeout instead of the node's failure.
       abort_demo("the cluster did not start: " + failure_);
     }
   }

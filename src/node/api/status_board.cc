@@ -9,9 +9,10 @@
 namespace parley::node {
 namespace {
 
-// For this long after the start, a node that has no cluster yet logs that as information, not as a warning.
-// The period is longer than it takes to replace a wiped member, which must first be unreachable for five
-// seconds.
+// A node that has just started may not belong to a cluster yet. For this long after its start, the node logs
+// this condition as information rather than as a warning. The period is long enough for a member whose data
+// was wiped to rejoin without a warning. Such a member must be unreachable for five seconds before the leader
+// replaces it with its new incarnation.
 constexpr std::chrono::seconds kClusterWaitGracePeriod{15};
 
 }  // namespace

@@ -24,8 +24,9 @@ SnapshotManager::SnapshotManager(RaftLog& log, SnapshotPorts& ports, const Apply
       compactor_(retention),
       sender_(ports, first_id),
       purge_timer_(retention.purge_interval, now),
-      // A purge round expires the segments from before the previous round. That round may have run before the
-      // restart, so the first round expires all segments but the one that is current now.
+      // Each purge round starts a new segment, and the next round expires all segments older than that one.
+      // The last round before a restart may have started the segment that is current now. The first round of
+      // this process run therefore expires all segments older than that segment.
       expires_next_(ports.compaction_limit_keeping(1)) {}
 
 void SnapshotManager::tick(const std::optional<raft::BootstrapRecord>& bootstrap, bool may_compact,

@@ -141,9 +141,10 @@ void SnapshotSender::tick(SteadyTime now) {
   if (ready == nullptr) {
     return;
   }
-  // The receiver will need the entries after the snapshot. Compaction deletes them once the log exceeds its
-  // size limit by the snapshot's size, and the receiver then needs a second snapshot. To finish before that,
-  // lift the rate limit on pieces once those entries total half the snapshot's size.
+  // The receiver will need the log entries that follow the snapshot. Compaction keeps those entries only
+  // until the log grows beyond its usual size limit plus the snapshot's size. If the transfer is still
+  // running then, the receiver will need a second snapshot. To avoid this, speed up the transfer early: lift
+  // the rate limit on pieces when those entries add up to half the snapshot's size.
   ready->is_urgent = ports_.compaction_limit_keeping(ready->size_bytes / 2) > ready->point.index;
   if (now - ready->last_requested_at >= snapshot_idle_timeout(ready->size_bytes)) {
     drop_snapshot();

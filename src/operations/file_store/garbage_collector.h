@@ -1,8 +1,14 @@
-// GarbageCollector deletes the objects in the file store that no file uses (docs/protocol.md, rule 24). A
-// pass takes several steps, and visits each of the 256 buckets of chunk hashes once. In a move's phase
-// `emptying`, every object counts as unused once the state has reached the log position in the object's name.
-// Nothing is deleted while a member may be making a backup, or before ForkGuard has found that no copy of the
-// cluster shares the store's folder.
+// GarbageCollector deletes the objects in the file store that no file uses (docs/protocol.md, rule 24). One
+// *pass* visits each of the 256 buckets of chunk hashes once, and takes several calls to
+// delete_unused_objects().
+//
+// A move of the files back to the nodes ends with the phase `emptying`. The nodes then have all chunks, so
+// even the objects of existing files count as unused. Each object's name contains a log position. In this
+// phase, an object may be deleted as soon as the state has applied the log up to that position.
+//
+// The deletion waits in two cases:
+// - A member may be making a backup, which could still need the objects.
+// - A copy of this cluster may be using the same folder in the store. ForkGuard must first rule this out.
 //
 // Used on the thread of the FileMover, which decides when a pass begins. delete_unused_objects() blocks.
 #pragma once
@@ -28,8 +34,10 @@ class GarbageCollector {
   // must wait, or if the file storage record has changed since `view` was read.
   [[nodiscard]] base::Result<bool> delete_unused_objects(const node::FileStorageView& view);
 
-  // Returns and forgets the member whose missing response postponed the deletion, or none. Call this after
-  // every step, because the deletion stays postponed while a member is recorded.
+  // delete_unused_objects() asks all members whether they are making a backup. If a member does not respond,
+  // the collector stores that member's id and postpones the deletion. This method returns the stored id, or
+  // none, and clears it. Call this method after each call to delete_unused_objects(), because the deletion
+  // stays postponed until the id is cleared.
   [[nodiscard]] base::NodeId take_silent_member() { return std::exchange(silent_member_, {}); }
 
  private:
