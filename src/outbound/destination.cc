@@ -35,10 +35,13 @@ std::optional<std::string> to_ascii_host(const std::string& host) {
   return ascii;
 }
 
-// Rewrites the URL's host in ASCII, and returns the new host. Returns nullopt if the host is not ASCII and
-// its conversion fails or yields no Punycode ("xn--"). For example, Unicode digits can turn into an IP
-// address in an unusual spelling. With such a host, libcurl might connect to a different address than the one
-// that the address rules checked.
+// Converts the URL's host to ASCII, stores the result in `url`, and returns it. An ASCII host is returned
+// unchanged. Returns nullopt if the conversion fails.
+//
+// Also returns nullopt if a converted host contains no Punycode ("xn--"). In that case, the conversion has
+// only replaced Unicode characters with ASCII equivalents, such as full-width digits with plain digits. The
+// result could be an IP address in an unusual spelling, and libcurl might then connect to a different address
+// than the one that the address rules checked.
 std::optional<std::string> normalize_host(CURLU* url) {
   auto written = get_url_part(url, CURLUPART_HOST);
   auto ascii = written.and_then(to_ascii_host);

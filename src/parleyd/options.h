@@ -64,8 +64,9 @@ struct Options {
   std::optional<web_push::Contact> push_contact;
   std::optional<operations::BackupSettings> backups;
   std::optional<operations::FileStoreSettings> file_store;
-  // The paths of the files that the ACME, outgoing, backup and file store settings refer to, such as
-  // `acme-ca`. `parleyd check-config` verifies that the user as whom the service runs can read them.
+  // Some settings for ACME, outgoing requests, backups and the file store name a file, as `acme-ca` does.
+  // These are the paths of those files. `parleyd check-config` verifies that the service's system user can
+  // read them.
   std::vector<std::string> operations_files;
   std::string restore_file;  // The value of --restore, which may also be a folder or an s3:// address.
   // The name of the scheduled backup to restore. If empty, the newest one in the folder or bucket is used.

@@ -1,5 +1,7 @@
-// PushService runs push_service.mjs on loopback and controls it. That file's first comment describes the JSON
-// values. Any failure of the service stops the test program.
+// PushService runs the script push_service.mjs, a push service for tests, on a loopback address. It controls
+// the service through HTTP requests. The comment at the top of the script describes these requests and their
+// JSON responses, including the array that pushes() returns. Any failure of the service stops the test
+// program.
 //
 // Create the object on the test's main thread, because the service is killed when the thread that started it
 // exits.

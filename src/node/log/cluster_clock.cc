@@ -8,10 +8,13 @@
 namespace parley::node {
 namespace {
 
-// A node's wall clock counts as slow only if it is more than this far behind the time in the log, because a
-// late heartbeat response also makes a clock look slow. Once the leader's wall time is kMaxRequestIdAhead_ms
-// behind a client's clock, that client's request ids are rejected as too far in the future. The tolerance is
-// half of that limit.
+// How far a voter's wall clock may be behind the wall time in the log before median_offset_ms() treats that
+// clock as wrong. Some tolerance is needed, because voters report their clocks in heartbeat responses. If a
+// response is delayed, the time in it is old on arrival, so even a correct clock looks slow.
+//
+// The tolerance must also be small, because the leader may take its wall time from a slow clock that is
+// within the tolerance. A request id contains the client's time, and is rejected if that time is more than
+// kMaxRequestIdAhead_ms ahead of the leader's wall time. The tolerance is therefore only half of that limit.
 constexpr std::int64_t kOffsetTolerance_ms = base::kMaxRequestIdAhead_ms / 2;
 
 std::int64_t steady_ms(SteadyTime now) {
@@ -71,11 +74,15 @@ std::optional<std::int64_t> ClusterClock::median_offset_ms(SteadyTime now) const
   }
   std::ranges::sort(offsets);
   const std::int64_t lower = offsets[(offsets.size() - 1) / 2];
-  // With an even number of clocks (for example, when one of three nodes is down), either middle value may be
-  // the wrong one. Use the lower value, unless it is more than kOffsetTolerance_ms behind the wall time in
-  // the log. The tolerance is needed because a late response makes a correct clock look slightly slow.
-  // Without the tolerance, one late response could make the leader write the upper value into the log. From
-  // then on, the lower value would always be behind the log, and would never be used again.
+  // With an even number of clocks (for example, when one of three nodes is down), there are two middle
+  // values, and either may come from a wrong clock. Normally use the lower value. If the lower value is more
+  // than kOffsetTolerance_ms behind the last wall time in the log, its clock is probably wrong, so use the
+  // upper value.
+  //
+  // For an example of why the tolerance is needed, suppose that the lower clock is correct and the upper
+  // clock is an hour fast. One delayed response makes the correct clock appear slightly behind the log.
+  // Without a tolerance, the leader would switch to the fast clock and write its time into the log. The
+  // correct clock would then be an hour behind the log, so the leader would never switch back.
   const bool is_behind = steady_ms(now) + lower + kOffsetTolerance_ms < last_in_log_.wall_unix_ms;
   return is_behind ? offsets[offsets.size() / 2] : lower;
 }

@@ -1,9 +1,13 @@
-// One function uploads a new chunk to the file store. The other makes sure that the store has a chunk before
-// a node deletes its own copy. After either, the store may hold the only copy (docs/protocol.md, rule 24).
+// upload_to_store() uploads a new chunk to the file store. secure_chunks() makes sure that the store has a
+// node's chunks before the node deletes its own copies. After either function, the store may hold the only
+// copy of a chunk (docs/protocol.md, rule 24).
 //
-// A move of the files back to the nodes could miss an object that is written while the move runs. Both
-// functions therefore rely on the store alone only after a linearizable read has shown that no such move has
-// begun in the meantime. The functions block.
+// Meanwhile, the cluster may begin to move all files from the store back to the nodes. Such a move could miss
+// an object that is written while the move runs. Both functions therefore make a linearizable read after
+// writing, to check that no such move has begun in the meantime. Only if this check succeeds do they report
+// that the nodes need no copy.
+//
+// Both functions block.
 #pragma once
 
 #include <vector>

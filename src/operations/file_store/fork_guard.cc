@@ -30,10 +30,12 @@ base::Result<void> ForkGuard::maintain(const ChunkStore& store, base::Position p
   if (!survey) {
     return std::unexpected(survey.error());
   }
-  // Even an idle cluster makes a new claim if a foreign claim has a higher number than the cluster's newest
-  // claim. The other history notices the fork only through a claim that is foreign to it. This cluster's
-  // existing claims may not qualify: they may be in the other history's record too, or their numbers may be
-  // too low to count (see kRecordedClaims).
+  // Even an idle cluster makes a new claim if the store has a claim with a higher number than this cluster's
+  // newest claim. Such a claim comes from a copy of this cluster. The copy must notice the fork too, and it
+  // does so only when the store has a claim that is foreign to the copy. This cluster's existing claims may
+  // not be enough, for two reasons:
+  // - A claim from before the fork may be in the copy's record too.
+  // - The copy ignores a claim whose number is at least kRecordedClaims below that of its own newest claim.
   if ((is_claim_due && position > claimed_position_) || survey->highest_number > survey->own_number) {
     return make_claim(store, *survey);
   }
@@ -63,8 +65,9 @@ base::Result<bool> ForkGuard::is_sole_user(const ChunkStore& store) {
 }
 
 base::Result<ForkGuard::Survey> ForkGuard::survey_claims(const ChunkStore& store) {
-  // The listing comes first. In the other order, a claim that a new leader made in between would look
-  // foreign.
+  // List the store's claims before reading the cluster record. In the opposite order, a new leader could make
+  // a claim between the two steps. That claim would be in the list but not in the record that this node has
+  // read, so it would wrongly look foreign.
   auto listed = store.list_claims();
   auto record = listed ? cluster_.read_claims() : std::unexpected(listed.error());
   if (!record) {

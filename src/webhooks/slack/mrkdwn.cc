@@ -136,9 +136,11 @@ class LineScanner {
     return run;
   }
 
-  // Pairs the marker at `at` with `opener`, or makes it the new `opener`, if its neighbors allow either.
-  // `opener` is the index of the last opening marker of the same kind that has not been closed yet, or
-  // kAbsent.
+  // Handles the emphasis marker, such as "*", at index `at`. `opener` is the index of the last opening marker
+  // of the same kind that has not been closed yet, or kAbsent.
+  // - If there is an `opener` and this marker ends a word, this marker closes the emphasis. Both markers are
+  //   recorded as markup, and `opener` becomes kAbsent.
+  // - Otherwise, if this marker starts a word, it becomes the new `opener`.
   void scan_marker(std::size_t at, std::size_t length, Syntax syntax, std::size_t& opener) {
     const std::size_t end = at + length;
     if (opener != kAbsent && !is_space(line_[at - 1]) && is_word_boundary(line_, end)) {

@@ -130,10 +130,11 @@ TEST_F(WatchTest, ResumesFromStateOfRestartedNode) {
   EXPECT_EQ(resumed->resyncs(), 0);
 }
 
-// The restarted node fails to open its state at first, and succeeds at a later attempt. The test sets a low
-// limit on unapplied bytes, so before that attempt Raft has passed only the first few entries of the log to
-// the applier. The state already contains many later entries. The applier skips these later entries, so their
-// events never enter the event ring, and the watch must replay the events from the state.
+// The restarted node cannot open its state at first. The test sets a low limit on unapplied bytes, so that
+// Raft passes only the first few log entries to the applier during that time. When the node finally opens the
+// state, the state already contains the effects of many later entries. The applier therefore skips those
+// entries, and their events never enter the event ring. The watch must replay these events from the state
+// instead.
 TEST_F(WatchTest, ReplaysEventsFromStateThatWasOpenedLate) {
   start_cluster(1, [](ReplicaOptions& options) {
     options.limits.flow.max_unapplied_bytes = 1000;
