@@ -1,6 +1,6 @@
 // The settings that say where a backup repository is and how to access it. parleyd reads them from its flags
-// and its configuration file, and `parley cluster backups` from the same sources. The file store uses the
-// same s3-* settings, with its own location.
+// and its configuration file. The command `parley cluster backups` reads them from the same sources. The file
+// store uses the same s3-* settings, with its own location.
 #pragma once
 
 #include <expected>

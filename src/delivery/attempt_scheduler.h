@@ -1,6 +1,7 @@
-// AttemptScheduler chooses which of the receivers with a due attempt goes next. It shares out the attempts in
-// flight so that receivers that hang cannot use them all (docs/delivery.md, Sharing the attempts in flight).
-// Private to src/delivery, and used only on the thread that uses the Dispatcher.
+// AttemptScheduler chooses which receiver gets the next attempt when several attempts are due. Only a limited
+// number of attempts may be in flight at once. The scheduler divides this capacity so that hanging receivers
+// cannot occupy all of it (docs/delivery.md, Sharing the attempts in flight). Private to src/delivery, and
+// used only on the thread that uses the Dispatcher.
 #pragma once
 
 #include <compare>
@@ -18,8 +19,9 @@ namespace parley::delivery {
 // What a receiver's last attempt suggests about its next one. Limits::slow_attempt_ms defines "slow". An
 // attempt does not count if its notice was skipped. There are two exceptions to the definitions below:
 // - A receiver becomes `unproven` again when its settings, such as its URL, change.
-// - When a call is set aside, its hook becomes `responsive`, or `unproven` if the attempt was slow. If that
-//   call fails again, the duration of the attempt counts for the hook, but the failure does not.
+// - When a call is set aside, its hook becomes `responsive`, or `unproven` if the attempt was slow. If a
+//   retry of that call fails, the retry decides only whether the hook counts as slow. For example, a
+//   `responsive` hook stays `responsive` after a quick failure, and becomes `unproven` after a slow failure.
 enum class Responsiveness : std::uint8_t {
   responsive,  // The last attempt succeeded, and was not slow.
   unproven,    // There has been no attempt yet, or the last one succeeded slowly.

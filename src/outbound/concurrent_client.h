@@ -1,7 +1,9 @@
 // ConcurrentClient sends many requests at once, on one thread of its own. Pushes and webhook calls use it,
 // because receivers that never respond would use up any pool of blocking threads. Requests to the single
-// sign-on provider use it too. The client accepts only URLs from the API, so the address rules apply to every
-// request. Thread-safe.
+// sign-on provider use it too.
+//
+// The address rules apply only to a request whose `source` is UrlSource::api. This client rejects all other
+// requests, so every request that it sends is subject to those rules. Thread-safe.
 #pragma once
 
 #include <cstddef>

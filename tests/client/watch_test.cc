@@ -1,5 +1,5 @@
-// Tests against scripted servers that Watch delivers each event once and in order, whether streams fail, go
-// silent or are served by a node that is cut off.
+// Tests that Watch delivers each event once and in order, even if a stream fails, goes silent or is served by
+// a node that is cut off. The tests use scripted servers.
 #include "client/watch.h"
 
 #include <gmock/gmock.h>

@@ -68,10 +68,9 @@ class FakeCluster {
 
   // Applies `fault` to the next `count` writes.
   void fail_next_writes(WriteFault fault, int count = 1);
-  // Sets a function that runs before each write that could reach the log, and returns the fault to apply to
-  // that write. The function may kill the writing node or the leader. Even then, only the returned fault
-  // decides whether the write takes effect. The function does not run for a write that fail_next_writes()
-  // affects.
+  // Sets a function that runs before each write that could reach the log. `hook` returns the fault to apply
+  // to that write. `hook` may also kill the writing node or the leader. Even then, only the returned fault
+  // decides whether the write takes effect. `hook` does not run for a write that fail_next_writes() affects.
   void on_write(std::function<WriteFault(base::NodeId writer, const Record& record)> hook);
   // Sets a function that runs before each direct request. If the function returns false, the request is not
   // delivered, and the sender gets a timeout.

@@ -8,9 +8,13 @@
 namespace parley::chat {
 namespace {
 
-// Reactions and earlier texts are stored under the position of the command that added them. One ImportMessage
-// adds many, and each needs its own position, so each gets a negative position, -`distance`. SQLite stores a
-// Position as a signed number, so these positions sort before all later changes and cannot collide with them.
+// Returns the negative position that lies `distance` below zero.
+//
+// A reaction or an earlier text (an entry in a message's edit history) is normally stored under the position
+// of the command that added it. But one ImportMessage command can add many reactions and earlier texts, and
+// each of them needs its own position. The import therefore gives them negative positions. SQLite stores a
+// Position as a signed number, so these positions sort before those of all later changes, and cannot collide
+// with them.
 Position position_before_log(std::uint64_t distance) { return Position(0 - distance); }
 
 // Returns the message with this import key, provided that it still exists and is in the command's
@@ -95,8 +99,9 @@ CommandResult CommandExecutor::apply(const ImportMessage& command) {
   if (details && !details->files.empty()) {
     const std::string names = attach_files(details->files, command.conversation);
     row.body = row.body.empty() ? names : row.body;
-    // The message has a caption unless its text before any edits is the list of the files' names. A Parley
-    // export stores that list as the text of a message that was sent without text.
+    // If a message was sent with files but no caption, a Parley export gives the list of file names as its
+    // text. So take the message's original text, from before any edits. If that text differs from the list of
+    // file names, the message has a caption.
     if ((details->earlier_texts.empty() ? row.body : details->earlier_texts.front().body) != names) {
       store_.details.insert_caption(id);
     }

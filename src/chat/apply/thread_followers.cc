@@ -46,9 +46,11 @@ bool ThreadFollowers::unfollow(const MembershipKey& member) {
 }
 
 void ThreadFollowers::on_reply(const MembershipKey& sender, MessageId reply) {
-  // Load only as many followers as are needed to decide whether notifying them fits into the item budget.
-  // `allowance` is the number of items that may be changed. Load two followers more than that: one may be the
-  // sender, who gets no item, and one more reveals that the allowance is exceeded.
+  // The reply gives an unread activity item to each follower who has read the thread so far. To decide
+  // whether those items fit into the item budget, it is enough to load `allowance` + 2 such followers:
+  // - `allowance` is the number of items that this command may change.
+  // - The first extra row is needed because the result may include the sender, who gets no item.
+  // - The second extra row shows whether there are more followers than the allowance covers.
   const auto read_up_to_allowance = [this](std::size_t allowance) {
     return store_.threads.read_followers(thread_, AccountId(), allowance + 2);
   };

@@ -1,5 +1,5 @@
-// The commands that send, read, change and delete messages. chat/commands/command.h explains the parts of a
-// command.
+// The commands that send, change and delete messages, or mark them as read. chat/commands/command.h explains
+// the parts of a command.
 #pragma once
 
 #include <cstdint>

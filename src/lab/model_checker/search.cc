@@ -75,8 +75,10 @@ class BreadthFirstSearch {
     record_outcomes(state);
   }
 
-  // Records the outcomes of the three nodes (see OutcomeId) under every permutation in the Symmetry, so that
-  // the number of outcomes is the same with and without symmetry reduction.
+  // Records the combination of the three nodes' outcomes. A node's outcome is its term, log, synced log and
+  // commit index (see OutcomeId). With symmetry reduction, `state` also stands for the states that differ
+  // from it only by a renumbering of the nodes. So this function records the combination for each such
+  // renumbering too. The number of combinations is then the same with and without symmetry reduction.
   void record_outcomes(const ClusterState& state) {
     const NodeTable& nodes = model_.nodes();
     for (std::size_t p = 0; p < model_.symmetry().size(); ++p) {

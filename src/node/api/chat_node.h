@@ -46,8 +46,9 @@ enum class ReadMode : std::uint8_t { linearizable, stale };
 // Otherwise receives an error, whose outcome is either refused (this attempt had no effect) or unknown.
 using WriteCallback = std::move_only_function<void(base::Result<chat::CommandResult>)>;
 
-// If the read succeeds, runs on a reader thread, inside a read transaction. The Reader is valid only during
-// the call. An error may be delivered on any thread.
+// Receives a Reader, or an error if the read fails. With a Reader, the callback runs on a reader thread,
+// inside a read transaction, and the Reader is valid only until the callback returns. With an error, the
+// callback may run on any thread.
 using ReadCallback = std::move_only_function<void(base::Result<chat::Reader*>, const AsOf&)>;
 
 // Receives the events of one watch, in order of position. Calls for one watch never overlap. Unless the watch
@@ -165,8 +166,8 @@ struct NodeStatus {
   // support it. The value is 0 while the configuration in this node's log does not list this node. It is also
   // 0 while any other member has sent no Hello since this node started.
   std::uint32_t newest_common_command = 0;
-  // Like `newest_common_command`, the highest command number that all members support, but ignores members
-  // that have sent no Hello since this node started.
+  // The same as `newest_common_command`, except that a member is ignored if it has sent no Hello since this
+  // node started.
   std::uint32_t newest_common_command_of_seen = 0;
   std::uint64_t acknowledged_writes = 0;
   std::uint64_t log_writes = 0;                  // Synced log writes since this node started.

@@ -60,9 +60,9 @@ struct OpenPolicy {
   LostLog lost_log = LostLog::set_state_aside;
 };
 
-// Opens the data folder at `path`, and creates it if it is missing. The error is a message for the operator
-// that explains why the node cannot start. node/storage/data_folder_checks.h has the checks for a folder of
-// the wrong node.
+// Opens the data folder at `path`, and creates it if it is missing. On failure, returns a message for the
+// operator that explains why the node cannot start. For example, the folder may belong to another node (see
+// node/storage/data_folder_checks.h).
 //
 // A state that belongs to a lost log or to another cluster is never used (docs/protocol.md, rule 2). This
 // function renames such a state. For a lost log, `policy.lost_log` can ask for an error instead. The caller

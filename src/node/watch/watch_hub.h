@@ -14,12 +14,13 @@
 // replays events for many watches (node/watch/replay_plan.h), and one pass over the ring lets all of them
 // catch up. The internal queues of watches are bounded, because they hold each watch at most once.
 //
-// Missed events are filtered by current membership. If the watch's account has left a room, the watch gets
-// none of the events that were addressed to the room's members before the account last left. This holds for
-// events from the state and from the ring (see Departures).
+// Missed events are filtered by current membership. Suppose that a room's members were sent an event, and the
+// watch's account left that room afterwards. The watch then does not get that event, even if the account has
+// rejoined. This holds for events from the state and from the ring (see Departures).
 //
-// The end of a session is never missed. If the session ended at or before the position of a session check's
-// read snapshot, that check detects the end. If the session ends later, an event reports that.
+// A watch never misses the end of its session. A session check reads the state as of some position. If the
+// session ended at or before that position, the check detects the end. If the session ends later, an event
+// reports the end.
 //
 // The apply thread calls publish() and skip_to(). Any thread may call watch() and publish_typing().
 #pragma once
@@ -168,8 +169,8 @@ class WatchHub {
   std::size_t individual_replays_ = 0;
   // Watches whose session has been checked, and whose missed events are all in the event ring.
   std::vector<WatchPtr> catching_up_;
-  // Watches that cannot continue yet, because the state that reads can see has not reached the events that
-  // they need. The next call of sweep() retries them.
+  // Watches that cannot continue yet. Each needs the state at a newer position than the reader threads can
+  // see so far. The next call of sweep() retries these watches.
   std::vector<WatchPtr> stalled_;
   base::Position delivered_;  // Live watches have received all events up to this position.
   // The age of this node's state, which heartbeats report. It is sampled before `delivered_` advances, so

@@ -59,8 +59,8 @@ class ThreadTable {
 
   // Returns an empty summary if the thread has no row. Existing rows are cached.
   [[nodiscard]] ThreadRow find(MessageId thread);
-  // Whether the thread's first message or any of its replies has an id above `visible_after`, which is the
-  // field of that name in a room membership.
+  // Returns true if a member can see the thread's first message or any of its replies. `visible_after` comes
+  // from the member's room membership: the member sees only messages with a higher id.
   [[nodiscard]] bool is_visible(MessageId thread, MessageId visible_after) {
     return thread > visible_after || find(thread).last_reply > visible_after;
   }
