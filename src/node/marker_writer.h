@@ -30,8 +30,8 @@ class MarkerWriter {
   const base::NodeId self_;
   wal::FileSystem& files_;
   const std::string data_folder_;
-  // Runs the update from the latest call of start(). That thread first joins the previous one, so updates run
-  // in order.
+  // The thread that start() created most recently. Each new thread joins the previous thread before it runs
+  // its own update, so the updates run in order.
   std::jthread thread_;
 };
 

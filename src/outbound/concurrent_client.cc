@@ -27,10 +27,12 @@ namespace {
 
 using LoopClock = std::chrono::steady_clock;
 
-// At most this many requests to one server may be waiting for a connection. The others start later, and can
-// then share those connections, so a burst of pushes does not cost one TLS handshake for each push.
-// CURLOPT_PIPEWAIT has the same purpose, but libcurl keeps the waiting requests of all servers in one queue,
-// in which a server that never finishes its handshake delays the others.
+// At most this many requests to one server may be connecting at the same time. Further requests to that
+// server stay in `waiting_`. When they start, they can reuse the connections that the first requests have
+// opened. So a burst of pushes does not cost one TLS handshake for each push.
+//
+// CURLOPT_PIPEWAIT has the same purpose, but libcurl keeps the waiting requests of all servers in one queue.
+// A server that never finishes its handshake would then delay the requests to other servers.
 constexpr std::size_t kMaxConnectingPerServer = 16;
 // A request that has been connecting for this long no longer counts towards that limit.
 constexpr std::chrono::seconds kSlowConnection{1};

@@ -4,10 +4,11 @@
 // Batches are identified by number, and not by index and term, because asynchronous writes have an ABA race
 // (which etcd/raft also tests for):
 //   1. Batch 1 writes entry 5 of term 1. The disk is slow.
-//   2. The leader of term 2 overwrites entry 5, in batch 2.
-//   3. The leader of term 3 overwrites entry 5 again, in batch 3.
-//   4. Batch 1 completes. If this node now acknowledged entry 5, the leader could commit an entry that is not
-//      durable here, because the version that counts is in batch 3.
+//   2. The leader of term 2 overwrites entry 5 with an entry of its own term, in batch 2.
+//   3. The leader of term 3 still has the original entry 5 of term 1, and writes it back in batch 3.
+//   4. Batch 1 completes. Its index and term match the log again, so entry 5 appears to be stored.
+// If this node now acknowledged entry 5, the leader could commit an entry that is not durable here. Batch 2
+// is about to overwrite the entry on disk, and a crash before batch 3 is stored would then lose the entry.
 //
 // So whenever entries are overwritten, truncate_from() lowers the index that the earlier batches confirm.
 #pragma once
@@ -25,7 +26,8 @@ namespace parley::raft {
 // Returns true if `later` makes `earlier` redundant. That is the case if the two messages have the same
 // receiver and term, and one of these holds:
 // - Both acknowledge appends, and `later` reaches at least as far.
-// - Both are heartbeat responses of round 0, which carry only the term.
+// - Both are heartbeat responses whose `round` field is 0. Such a response does not confirm a heartbeat, and
+//   only informs a stale leader of the sender's newer term.
 [[nodiscard]] bool says_it_all(const Message& later, const Message& earlier);
 
 class Durability {

@@ -1,11 +1,15 @@
 // RoomUnreadCounter counts the unread messages of a room's member. Private to src/chat.
 //
-// The count leaves out the member's own messages, and no index contains the sender, so counting from the
-// table reads up to 1,000 rows for each room. This class caches the ids and senders of a room's newest
-// messages instead. A room's messages are rarely erased and never change their sender, so the cache stays
-// valid from one read snapshot to the next, and all members share it. Each Reader has two RoomUnreadCounters:
-// one for the messages that appear in a room itself (kRoomLane), and one for thread-only replies
-// (kThreadLane).
+// A member's own messages do not count as unread, so counting requires the sender of each message. No
+// database index contains the sender. Without a cache, counting would therefore read one table row for each
+// unread message, up to the limit of 1,000 (kMaxUnreadCounted) in each room.
+//
+// This class caches the ids and senders of a room's newest messages. A room's messages are rarely erased and
+// never change their sender, so the cache stays valid from one read snapshot to the next. All members of the
+// room share the cache.
+//
+// Each Reader has two RoomUnreadCounters: one for the messages that appear in a room itself (kRoomLane), and
+// one for thread-only replies (kThreadLane).
 #pragma once
 
 #include <cstdint>
@@ -38,7 +42,8 @@ class RoomUnreadCounter {
                                                       const RoomMembership& membership, MessageId last);
 
   // Returns the unread count of `account`. `in_room` and `in_threads` are the results of unread() for the
-  // room's two lanes. Of their newest kMaxUnreadCounted messages, those that other accounts sent are counted.
+  // room's two lanes. This function merges the two lists and takes the newest kMaxUnreadCounted messages. It
+  // returns how many of those messages were sent by other accounts.
   [[nodiscard]] static std::uint32_t count(AccountId account, std::span<const MessageSender> in_room,
                                            std::span<const MessageSender> in_threads);
 

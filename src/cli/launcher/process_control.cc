@@ -24,9 +24,9 @@ namespace {
   if (group == ProcessGroup::separate) {
     ::setpgid(0, 0);
   }
-  // Unblock all signals, and restore the default action of SIGINT. The child would otherwise inherit any
-  // signals that this program blocks, and an ignored SIGINT if a shell started this program as a background
-  // job.
+  // Unblock all signals, and restore the default action of SIGINT. Otherwise the child would inherit this
+  // program's signal settings. This program may have blocked some signals. It also ignores SIGINT if a shell
+  // started it as a background job.
   ::signal(SIGINT, SIG_DFL);
   sigset_t none;
   ::sigemptyset(&none);

@@ -1,8 +1,11 @@
 // IncomingHooks serves POST /hooks/TOKEN by calling the public method PostToHook.
 //
-// Many senders of webhooks never retry. Those that do retry send no request id, so they could post a message
-// twice. IncomingHooks therefore generates a request id, and retries with that id while the cluster elects a
-// leader. Used only on the network thread.
+// A post can fail temporarily, for example while the cluster elects a leader. Returning that error to the
+// webhook's sender is risky. Many senders never retry, so their message would be lost. Other senders retry
+// without a request id, so their message could be posted twice. IncomingHooks therefore retries the post
+// itself. It generates one request id and uses that id for every attempt.
+//
+// Used only on the network thread.
 #pragma once
 
 #include <cstddef>

@@ -64,8 +64,8 @@ struct Conversation {
   // In a room that hides its past, each listed member sees only the messages with a higher Message::sequence.
   std::map<PersonId, std::int64_t> visible_after;
   std::optional<File> picture;
-  // True if the source chat identifies the conversation only by its people. `key` then begins with a word and
-  // a colon, and ends with the keys of those people.
+  // True if the source chat identifies the conversation only by its people. `key` then consists of a prefix
+  // that ends in a colon, followed by the keys of those people. An example is "people:ann,bob".
   bool is_identified_by_people = false;
 
   [[nodiscard]] bool is_room() const {
@@ -106,8 +106,9 @@ struct Message {
   std::map<std::string, std::set<PersonId>> reactions;  // By emoji.
   std::vector<File> files;
   MessageExtras extras;
-  // If the export lacks the first message of a reply's thread, the History moves `thread_key` here. An
-  // earlier import may have added that message.
+  // Set only for a reply whose thread's first message is missing from the export. This field then holds the
+  // key of that first message, and `thread_key` is empty. If an earlier import has added the first message,
+  // the reply is still imported into its thread. Otherwise the reply is imported as an ordinary message.
   std::string absent_thread_key;
 };
 

@@ -24,13 +24,13 @@ struct LogRetention {
   // The log may grow to this size while a reachable member lags. While this node sends a snapshot, the limit
   // is raised by the snapshot's size.
   std::uint64_t max_bytes = 384ULL * 1024 * 1024;
-  // The time between purge rounds. However small the log is, an entry *expires* in the second purge round
-  // after it was written: it becomes due for compaction.
+  // The time between purge rounds. An entry *expires* in the second purge round after it was written. An
+  // expired entry is due for compaction, even if the log is smaller than the limits above.
   std::chrono::milliseconds purge_interval = kPurgeInterval;
 };
 
-// Describes the entry at `index` as a compaction point without a state file. Returns nullopt if the log does
-// not know that entry.
+// Returns the CompactionPoint for compacting the log up to and including the entry at `index`. The result's
+// `state_file` is left empty. Returns nullopt if the log does not know that entry.
 [[nodiscard]] std::optional<raft::CompactionPoint> compaction_point_at(
     const raft::Core& core, raft::Index index, const raft::BootstrapRecord& bootstrap);
 
