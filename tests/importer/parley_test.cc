@@ -17,8 +17,8 @@ FileContents parley_export_with(const std::string& messages) {
           {"files/9.txt", "12345"}};
 }
 
-// `more` holds further members of the record, each with a leading comma. They replace members of the same
-// name.
+// Returns one line of messages.jsonl. `more` holds additional JSON fields, each with a leading comma. If such
+// a field has the same name as one of the default fields below, it overrides the default.
 std::string parley_record(int id, const std::string& more = "") {
   return fmt::format(R"({{"id": "{0}", "conversationId": "3", "authorId": "2", "text": "m{0}", )"
                      R"("sentAt": "2026-01-31T09:30:00.000Z"{1}}})"

@@ -57,8 +57,8 @@ std::string with_ports_of(const Cluster& cluster, std::string text) {
 // Runs a page's commands against a new cluster, and describes each output that differs from the page.
 std::vector<std::string> differences_from(const fs::path& path, std::vector<DocCommand> commands) {
   Cluster cluster(3);
-  // Cluster::wait_for_leader() would register an account. That account would become the admin, and the pages
-  // expect their own first account to be the admin.
+  // Wait for the "ready" log lines instead of calling Cluster::wait_for_leader(), which registers an account.
+  // The first account of a cluster becomes the admin, and the pages expect to create that account themselves.
   for (const int node : cluster.ids()) {
     EXPECT_TRUE(wait_until([&] { return cluster.log(node).contains("ready: "); }, std::chrono::minutes(2)))
         << "node " << node;

@@ -22,8 +22,9 @@ struct MarkActivityRead {
 
   RequestKey request;
   Principal principal;
-  // Selects the activity items for these messages, such as their mentions of the caller. If one of the
-  // messages starts a thread, the item for that thread's replies is not selected. May be empty.
+  // Selects the items to mark by message: the caller's item for each message that mentions or quotes the
+  // caller. A followed thread has a separate item for its replies. Listing the thread's first message here
+  // does not select that separate item. The list may be empty.
   std::vector<MessageId> message_ids;
   // If this is not none, the command also selects the unread items up to this position. It takes the oldest
   // first, and at most kMaxItemsMarkedAtOnce of them.

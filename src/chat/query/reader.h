@@ -37,8 +37,9 @@ struct SessionInfo {
   AccountId account;
   std::string account_name;
   bool is_renewable = false;  // RenewSession would extend the session.
-  // Whether the session has ever been renewed. A node may propose RenewSession only if all members support
-  // that command, and an earlier renewal proves that all members did at that time.
+  // Whether the session has ever been renewed. SessionRenewer uses this flag when it checks that all members
+  // support the RenewSession command. A node may propose that command only if all members support it, so an
+  // earlier renewal proves that all members supported the command at that time.
   bool was_renewed = false;
   StateFormat format = StateFormat::first;  // The state format of the read snapshot.
 };
@@ -165,8 +166,8 @@ class Reader {
   [[nodiscard]] base::Result<UnreadPage> unread_counts(AccountId caller, const PageRequest& page);
   [[nodiscard]] base::Result<std::vector<NodeAddresses>> nodes();
 
-  // Returns a message with its edit history and, in a room, the number of members who have read it and up to
-  // kMaxNamesShown of their names.
+  // Returns a message with its edit history. For a message in a room, the result also says how many members
+  // have read the message, and names at most kMaxNamesShown of those members.
   [[nodiscard]] base::Result<MessageWithHistory> message(AccountId caller, MessageId id,
                                                          bool preview = false);
   // Returns the conversation of a message that the caller can see.
@@ -174,8 +175,8 @@ class Reader {
   // Returns, in id order, all members of one of the caller's rooms or direct conversations.
   [[nodiscard]] base::Result<std::vector<AccountId>> conversation_members(AccountId caller,
                                                                           ConversationId id);
-  // Looks up a room by `id` or, if `id` is none, by `key`, the folded form of its name. A none `caller` is
-  // the operator, who can look up any room that is not deleted.
+  // Looks up a room by `id`. If `id` is none, uses `key` instead, which is the room's name in normalized
+  // form. If `caller` is none, the query is for the operator, who can look up any room that is not deleted.
   [[nodiscard]] base::Result<RoomView> room(AccountId caller, RoomId id, const std::string& key,
                                             const RoomOptions& options = {});
   // For a bot, lists only the rooms of which it is a member, whatever `joined_only` says.
@@ -184,8 +185,8 @@ class Reader {
   [[nodiscard]] base::Result<Page<MemberView>> members(AccountId caller, RoomId room,
                                                        const PageRequest& page);
   [[nodiscard]] base::Result<std::vector<Profile>> profiles(const std::vector<AccountId>& accounts);
-  // Returns the profiles whose name or display name contains `search_text`, compared in the form of
-  // display_name_key(). Omits deleted accounts.
+  // Returns the profiles whose name or display name contains `search_text`. The comparison ignores case,
+  // accents, spaces and punctuation (see display_name_key()). Omits deleted accounts.
   [[nodiscard]] base::Result<Page<Profile>> search_profiles(std::string_view search_text,
                                                             const PageRequest& page);
 
@@ -228,8 +229,9 @@ class Reader {
   // Returns the cluster records whose names begin with `prefix`, in order of name.
   [[nodiscard]] base::Result<std::vector<ClusterRecord>> records(const std::string& prefix);
   [[nodiscard]] base::Result<Standing> standing(AccountId account);
-  // Returns the invitation and password reset links that have not expired. In the list of rooms that an
-  // invited account joins, omits the rooms that are hidden from `viewer`. A none `viewer` is the operator.
+  // Returns the invitation links and password reset links that have not expired. An invitation lists the
+  // rooms that the invited account will join. That list omits the rooms that are hidden from `viewer`. If
+  // `viewer` is none, the caller is the operator, who sees every room that is not deleted.
   [[nodiscard]] base::Result<std::vector<Link>> links(AccountId viewer);
   [[nodiscard]] base::Result<Link> link(const LinkHash& hash);
   [[nodiscard]] base::Result<std::vector<SessionView>> sessions(AccountId account);
@@ -249,8 +251,8 @@ class Reader {
   [[nodiscard]] base::Result<std::vector<HookView>> hooks(AccountId viewer);
   // Returns the incoming hook whose token has the hash `secret`, even if the hook is disabled.
   [[nodiscard]] base::Result<std::optional<Hook>> incoming_hook(const LinkHash& secret);
-  // Returns the enabled slash commands that work in one of the caller's conversations, in order of name. Only
-  // admins may see a hook's URL and secret, so those fields are empty.
+  // Returns the enabled slash commands that work in `conversation`, in order of name. Fails if `caller` is
+  // not in that conversation. Only admins may see a hook's URL and secret, so those fields are empty.
   [[nodiscard]] base::Result<std::vector<HookView>> slash_commands(AccountId caller,
                                                                    ConversationId conversation);
   // Returns the account's push subscriptions whose sessions have not expired, oldest first.
@@ -290,15 +292,23 @@ class Reader {
   [[nodiscard]] base::Result<std::optional<DueCall>> due_call(HookId id, MessageId message);
 
   // Returns the stored result for the command's request id, if that result belongs to the command's account
-  // or session. Fields that are not stored are filled in from `command`. The service calls this before it
-  // verifies a write's password, and before it refuses a write without proposing it, for example because the
-  // session has ended. A retry thus gets its first result (rule 5). The caller must check the session in the
-  // same read snapshot, so that both answers describe the same state.
+  // or session. The state stores only some fields of a result, so the others are rebuilt from `command`.
+  //
+  // So that a retry gets the same result as the first attempt (rule 5), the service calls this function:
+  // - before it verifies a write's password;
+  // - before it refuses a write without proposing it, for example because the session has ended.
+  //
+  // The service must look up the session and the stored result in the same read snapshot, so that both
+  // lookups see the same state.
   [[nodiscard]] base::Result<std::optional<CommandResult>> stored_result(const Command& command);
 
-  // Returns the events of all accounts after `after`, up to `until` or the end of the snapshot, so that one
-  // scan can serve all resuming watches. Reads at most `limit` (and at most 1,000) rows each of messages and
-  // events. Returns nullopt if `after` is too old to replay, in which case the watch must be sent a resync.
+  // Returns the events of all accounts in a range of positions, so that one scan can serve all resuming
+  // watches. The range excludes the position `after`. It ends at `until` or at the end of the snapshot,
+  // whichever comes first.
+  //
+  // One call reads at most `limit` message rows and at most `limit` event rows. A `limit` above 1,000 is
+  // treated as 1,000. Returns nullopt if `after` is too old to replay, in which case the watch must be sent a
+  // resync.
   [[nodiscard]] base::Result<std::optional<Replay>> events_between(Position after, Position until,
                                                                    std::size_t limit);
   // Like events_between(), but for a single account. Returns at most `limit` events, oldest first. Fewer than

@@ -20,8 +20,9 @@ std::unexpected<base::Error> backup_error(const std::string& reason) {
 
 constexpr const char* kNodeStoppingReason = "the node is stopping";
 constexpr std::chrono::milliseconds kSinkPollInterval{1};
-// The numbers in the file names of the state copies for the two kinds of backup. The numbers of snapshot
-// files count up from a random value below 2^63, so they never collide with these.
+// A backup copies the state to a file named "copy-N.db". These constants are the values of N for a streamed
+// backup and for a scheduled backup. They are the two largest 64-bit numbers. Snapshot files have names of
+// the same form, but their numbers count up from a random value below 2^63, so the names never collide.
 constexpr std::uint64_t kStreamedCopyNumber = kBackupCopyId;
 constexpr std::uint64_t kScheduledCopyNumber = kBackupCopyId - 1;
 

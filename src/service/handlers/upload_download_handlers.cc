@@ -86,8 +86,9 @@ void once_membership_is_current(const CallBasePtr& call, std::move_only_function
 // majority of the voters or to the file store. While files are being moved to or from the file store, the
 // bytes may go to both places.
 //
-// Repeats both steps if the membership has changed in the meantime (rule 20). The copies may then be on only
-// a minority of the new voters, and a new voter's catch-up may have run before the log recorded the chunk.
+// If the cluster's membership changes during these two steps, the bytes may be on only a minority of the new
+// voters. A new voter may also have missed the chunk in its catch-up, which may have run before the log
+// recorded the chunk. This function therefore repeats both steps after such a change (rule 20).
 void store_chunk(const auto& call, const blobs::Blob& blob) {
   auto on_recorded = [call, blob, changes_before = call->node().status().configuration_changes](
                          const chat::CommandResult& result) {
