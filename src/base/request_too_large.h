@@ -1,5 +1,6 @@
-// Builds the error for a request that exceeds kMaxRequestBytes. The client library, which does not send such
-// a request, and a node's HTTP/1 and HTTP/2 servers use this function, so that they report the same error.
+// Builds the error for a request that exceeds kMaxRequestBytes. The client library returns this error instead
+// of sending such a request. A node's HTTP/1 and HTTP/2 servers respond with the same error if they receive
+// such a request.
 #pragma once
 
 #include <cstddef>

@@ -124,9 +124,10 @@ wal::DiskResult<void> Journal::checkpoint() {
 // Writes a blob from the journal to the blob's own file, even if that file looks intact. After a failed sync,
 // the kernel can return data that it will never write to the disk.
 //
-// The existing file may be the only copy that survives a crash, because replay() continues even if it cannot
-// sync the journal. The file is therefore overwritten in place: a good file gets the same bytes again, so an
-// interrupted write cannot damage it.
+// replay() continues even if it cannot sync the journal, so the journal's copy of the blob may not be on the
+// disk. The blob's existing file may then be the only copy that would survive a crash, and must stay intact
+// throughout. This function therefore overwrites the file in place, without truncating it. If the file is
+// good, each byte is overwritten with the same value, so an interrupted write cannot damage the file.
 wal::DiskResult<void> Journal::restore(const Blob& blob) const {
   const auto file = blob_files_.file_system().open(blob_files_.path_of(blob.hash));
   if (file && (*file)->size_bytes().value_or(UINT64_MAX) <= blob.data.size_bytes()) {

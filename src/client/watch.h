@@ -46,8 +46,9 @@ struct WatchOptions {
   // If true, the watch also receives messages in rooms, and the further kinds of event that
   // WatchRequest.all_events lists in api.proto.
   bool all_events = false;
-  // If true, a watch with `all_events` also receives an event when the account's activity items change some
-  // time after the message or the edit that affected them.
+  // The cluster can defer the changes that a send, an edit or a retraction makes to the account's activity
+  // items. If this option and `all_events` are both true, the watch receives an event when such a deferred
+  // change takes effect.
   bool late_activity = false;
   bool typing = false;  // If true, the watch also receives typing notices.
 };

@@ -35,11 +35,13 @@ inline constexpr std::size_t kMaxRemoved = 64;  // In Configuration::removed.
 
 // Returns the next configuration to append in order to get from `current` to `target`. `target` must not be a
 // joint configuration.
-//   - If `current` is joint, `target` must be its incoming half. The result leaves the joint configuration.
+//   - If `current` is joint, `target` must be its incoming half. The result is leave_joint(current), which
+//     ends the joint consensus.
 //   - If target.leaves_joint_by_itself is true and at most one voter is added or removed, the result is
 //     `target` itself, with that flag cleared.
-//   - Otherwise the result is a joint configuration. Once it is committed, the leader leaves it automatically
-//     if target.leaves_joint_by_itself is true, or else when the same target is proposed again.
+//   - Otherwise the result is a joint configuration, and the change needs a second step after that
+//     configuration is committed. If target.leaves_joint_by_itself is true, the leader takes the second step
+//     automatically. If the flag is false, the leader waits until the same target is proposed again.
 [[nodiscard]] std::expected<Configuration, std::string> next_configuration(const Configuration& current,
                                                                            const Configuration& target);
 

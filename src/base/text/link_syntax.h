@@ -1,6 +1,10 @@
-// Where a URL starts and ends in a message's text. The search for mentions skips URLs, so the code that
-// escapes mentions in webhook text skips URLs too. Both must therefore use these rules.
-// web/src/ui/text/references.ts has the web app's copy.
+// These rules define where a URL starts and ends in a message's text.
+//
+// The code that finds mentions ignores an "@" inside a URL. The code that escapes mentions in webhook text
+// relies on that, and leaves such an "@" unescaped. If the two disagreed about what is part of a URL, an
+// unescaped "@" could become a mention. Both must therefore use these rules.
+//
+// web/src/ui/text/references.ts has the web app's copy of the rules.
 #pragma once
 
 #include <algorithm>

@@ -36,8 +36,8 @@ constexpr std::size_t kUnchangedEntryWeight = 32;
 constexpr std::size_t kRowsPerClear = 1'000;
 // Limits the work for one page of search results. The page ends after this many candidates from
 // FtsQueries::exact, the query over the caller's conversations. A candidate is a message that the index
-// returns. The limit counts hits and messages that the caller may not see, but not visible messages with the
-// wrong date or text.
+// returns. A candidate does not count towards the limit if the caller may see it but its date or text does
+// not match the search. Every other candidate counts.
 constexpr std::size_t kMaxExactCandidates = 5'000;
 // The same limit for the query over all conversations (FtsQueries::unscoped), which a search tries first.
 constexpr std::size_t kMaxUnscopedCandidates = 300;

@@ -28,8 +28,9 @@ class PageChecksums {
   // copied it from the WAL.
   [[nodiscard]] bool matches_any_page(std::string_view bytes);
 
-  // Replaces all checksums with those in `blocks`. That argument must be the result of writing each block
-  // from take_dirty_blocks() at its `offset_bytes`. The checksums in a damaged block become unknown.
+  // Replaces all checksums with saved ones. To save checksums, the caller writes each block from
+  // take_dirty_blocks() to a file, at the block's `offset_bytes`. `blocks` must be the contents of that file.
+  // The checksums in a damaged block become unknown.
   void load(std::string_view blocks);
   struct Block {
     std::size_t offset_bytes = 0;

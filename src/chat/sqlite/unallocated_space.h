@@ -10,10 +10,12 @@
 
 namespace parley::chat {
 
+// Unallocated space may be cleared only in a database that has fewer pages than this (96 GiB).
+//
 // A b-tree page is recognized by its first byte, which is at least 2. Overflow and freelist pages begin with
-// a four-byte big-endian page number, whose first byte reaches 2 at page 2^25. The database must therefore
-// have fewer pages than that. This lower limit (96 GiB) leaves a margin for the pages that exist only in
-// SQLite's WAL.
+// a four-byte big-endian page number. If that number is 2^25 or more, its first byte is also at least 2, and
+// the page could be mistaken for a b-tree page. The limit is somewhat below 2^25, to leave a margin for the
+// pages that exist only in SQLite's WAL.
 inline constexpr std::size_t kMaxClearablePages = 3UL << 23U;
 
 // Returns a copy of `page` with zeros in its unallocated space. Returns nullopt if that would change nothing,

@@ -274,9 +274,11 @@ StoredResultTable::WrittenBounds& StoredResultTable::written_bounds() {
   return *written_bounds_;
 }
 
-// Returns the request's stored result, if any. A new id usually needs no query: a Bloom filter shows that it
-// differs from all recently stored ids, and it is higher than all ids that were stored before those, because
-// ids begin with a timestamp.
+// Returns the request's stored result, if any. For a new id, two checks in memory usually make the SQL query
+// unnecessary:
+// - The Bloom filter `recent_id_suffixes_` shows that the id is not one of the recently stored ids.
+// - A comparison with `not_recent`, an upper bound on all other stored ids, shows that the id is not one of
+//   those either. A new id is usually above that bound, because request ids begin with a timestamp.
 std::optional<StoredResult> StoredResultTable::find(const base::RequestId& id, ResultOwner owner) {
   const bool may_be_recent = recent_id_suffixes_.test(id_suffix(id));
   if (may_be_recent) {

@@ -29,10 +29,13 @@ class MessageWriter {
   [[nodiscard]] Result<KnownMessages> look_up_pending();
   // Returns true, after counting or reporting the message, if the message must not be sent.
   [[nodiscard]] bool skip(const Message& message, const KnownMessages& known);
-  // Adapts the message to the part (conversation or archive) that receives it. If a thread's first message is
-  // not in the export but was imported earlier, a reply stays in that thread. References to a thread or quote
-  // in another part are removed. In an archive, `extras.hidden_from` is removed too. Each removal is
-  // reported.
+  // Adapts `message` to the part (conversation or archive) that receives it:
+  // - The message may be a reply in a thread whose first message is missing from the export. The reply stays
+  //   in that thread if the first message was imported earlier. Otherwise the reply loses its thread.
+  // - If the message's thread or the message that it quotes is in another part, that reference is removed.
+  // - `extras.hidden_from` names a person who has deleted the message from their own view. If the part is an
+  //   archive, that field is cleared.
+  // Each of these losses is added to the import's report.
   void fit_to_part(Message& message, const KnownMessages& known);
   [[nodiscard]] Result<std::vector<chat::FileId>> copy_files(Message& message);
   [[nodiscard]] Result<chat::ImportMessage> to_command(Message message, const KnownMessages& known);

@@ -37,11 +37,13 @@ struct MentionTarget {
 // Adds `message` to `targets` if it can contain a mention.
 void add_mention_target(chat::SendMessage& message, std::vector<MentionTarget>& targets);
 
-// Fills in the mentions of `targets`, and then calls `propose` on any thread, unless the call fails.
-// `propose` must own the commands to which the targets point. If state format 5 is not usable (see
-// is_format_usable()), the mentions stay absent, and the state machine applies its older rules.
+// Fills in the mentions of `targets`, and then runs `propose`, which may happen on any thread. After an
+// error, such as a malformed token, the client's `call` fails and `propose` does not run. `propose` must own
+// the commands to which the targets point. If state format 5 is not usable (see is_format_usable()), the
+// mentions stay absent, and the state machine applies its older rules.
 //
-// The calls of one session reach `propose` in the order of their arrival here, even if they have no targets.
+// If one session has several API calls in progress, their `propose` callbacks run in the order in which they
+// were passed to this function. This also holds for a call with no targets.
 void resolve_mentions(const CallBasePtr& call, std::vector<MentionTarget> targets,
                       std::move_only_function<void()> propose);
 
