@@ -27,7 +27,9 @@ struct NodeReport {
   bool is_file_disk_full = false;
   std::optional<double> mean_sync_s;  // The mean duration of a log write, including its sync.
   // How far the node's clock is ahead of this machine's, or negative if it is behind. The node read its clock
-  // at an unknown moment during the request, so this is the smallest difference that is certain.
+  // at an unknown moment between the request and the response. The value is therefore 0 if the node's time
+  // lies within that interval, and otherwise it is the distance to the nearer end of the interval. The true
+  // difference can be larger.
   std::optional<double> clock_ahead_s;
   std::optional<double> certificate_left_s;  // Time until expiry. Empty if the node has no certificate.
   bool is_certificate_refused = false;       // The node cannot use the certificate that is now in its files.

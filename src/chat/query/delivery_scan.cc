@@ -125,8 +125,9 @@ class NoticeCollector {
   std::map<MessageId, std::vector<AccountId>> subscribed_followers_;
 
   std::map<RoomId, RoomScan> rooms_;
-  // The push notices, by account and subject. The notices that finish() builds from a RoomMessageList, for
-  // the members in `wanting_all`, are not here.
+  // The push notices collected so far, by account and subject. This map leaves out one case: a new message
+  // that is shown in a room, for a member who is notified of all messages (RoomScan::wanting_all). Such
+  // messages are collected in `rooms_`, and finish() builds their notices from there.
   std::map<std::tuple<AccountId, ConversationId, MessageId, bool>, Notice> pushes_;
   std::vector<AddressedNotice> calls_;
 };
@@ -363,8 +364,8 @@ ScanResult scan_for_delivery(Store& store, const ScanRequest& request) {
   if (request.known_receivers_version != result.receivers_version) {
     result.receivers = list_receivers(store, kNoRowLimit);
   }
-  // No send or edit is due to a receiver that was created after it, so the scan can begin at the oldest
-  // receiver.
+  // A receiver gets only the sends and edits that were made after it was created. Its id is the position that
+  // created it, so the scan can skip all positions up to the id of the oldest receiver.
   if (const std::vector<Receiver> oldest = list_receivers(store, 1); !oldest.empty()) {
     const Position after = std::max(request.after, Position(oldest.front().id.value()));
     collect_notices(store, after, request.limits, result);

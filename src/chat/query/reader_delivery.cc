@@ -41,10 +41,12 @@ class PushCheck {
     if (notice.count <= listed) {
       return;
     }
-    // The notice lists only its newest messages. If all of those are unread, assume that the older ones are
-    // unread too. A listed message can also be neither read nor due, for example because it was deleted or
-    // the notification level has changed. If that applies to all listed messages, examine the older ones,
-    // which may still be due.
+    // The notice stands for more messages than it lists by id: `notice.newest` holds only the newest ones.
+    // The status of the listed messages decides what happens to the older ones:
+    // - If all listed messages are unread, assume that the older ones are unread too.
+    // - If all listed messages are `not_due`, examine the older ones, which may still be due. A message is
+    //   `not_due` if, for example, it was deleted or the notification level has changed.
+    // - Otherwise, do not count the older messages.
     if (unread == listed) {
       unlisted_count_ += notice.count - listed;
     } else if (unread == 0 && !has_read_any) {

@@ -32,8 +32,8 @@ std::unique_ptr<VfsFile> VfsFile::open(sqlite3_vfs& vfs, std::string path, IfMis
     return nullptr;
   }
   std::unique_ptr<VfsFile> opened(new VfsFile(vfs, std::move(path)));
-  // Open the file with the flag for SQLite's WAL files, whatever it contains, because a VFS takes no locks on
-  // that kind of file.
+  // Always pass SQLITE_OPEN_WAL, even if the file is not SQLite's WAL. A VFS takes no locks on a file that
+  // was opened with this flag.
   int flags =
       SQLITE_OPEN_READWRITE | SQLITE_OPEN_WAL | (if_missing == IfMissing::create ? SQLITE_OPEN_CREATE : 0);
   const int code = vfs.xOpen(&vfs, opened->path_.c_str(), opened->file(), flags, &flags);

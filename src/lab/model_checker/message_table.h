@@ -56,8 +56,9 @@ class MessageTable {
   Symmetry symmetry_;
   Interner<MessageId, std::string> message_ids_;
   IdTable<MessageId, StoredMessage> messages_;
-  // The number of distinct messages to each node. intern() uses it to assign a node's messages to the bits of
-  // the Bloom filter in turn.
+  // The number of distinct messages to each node so far. Each message has one bit in the 32-bit Bloom filter
+  // that signature() returns. intern() gives a new message the bit with the number (count % 32), so that the
+  // messages to one node are spread evenly over the bits.
   PerNode<std::uint32_t> message_counts_{};
   Interner<MessageSetId, std::vector<MessageId>> set_ids_;
   IdTable<MessageSetId, StoredSet> sets_;

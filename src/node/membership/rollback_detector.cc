@@ -118,8 +118,9 @@ bool RollbackDetector::prepare_outgoing(RaftMessage& message) {
 // The result is true even if the log has caught up meanwhile, because the node may also have forgotten votes.
 bool RollbackDetector::was_lost_before_start(const std::vector<raft::DurablePosition>& known) const {
   // `known` can list a member twice: first with its durable position, and then with its committed position.
-  // Use the durable position, because the committed one may name an old entry that this process has only just
-  // stored while catching up.
+  // find() returns the first of these, which is the one that this check needs. A committed position can name
+  // an entry from an old term, which this process stored only after it started, while catching up. The check
+  // below would mistake such an entry for one that the log had lost.
   const auto own = std::ranges::find(known, log_.core().config().self, &raft::DurablePosition::member);
   if (own == known.end()) {
     return false;

@@ -263,8 +263,9 @@ void WatchHub::catch_up() {
         departures.copy_from(ring_.departures(), watch->start.account);
       }
     }
-    // The ring holds only the events after its floor, and this function delivers only those up to
-    // `delivered_`. If `first` is below the floor, so is `delivered_`, and the ring has nothing to deliver.
+    // The ring holds only the events after its floor. The loop above never lowers `first` to a cursor below
+    // the floor. So `first` can be below the floor only if it still equals `delivered_`. In that case all
+    // events in the ring are newer than `delivered_`, and this function does not deliver such events.
     if (first >= ring_.floor()) {
       events = ring_.events_after(first);
     }

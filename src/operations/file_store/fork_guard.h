@@ -30,9 +30,10 @@ class ForkGuard {
   // The time between a claim and the deletions that follow it. If the cluster has forked and the other copy
   // is idle, that copy has this long to notice the claim and make its own.
   static constexpr std::chrono::seconds kResponseTime{45};
-  // The number of claims that the record keeps. A delayed PUT request can write a claim to the store after
-  // the record has dropped it. Claims are numbered, so a claim that is at least kRecordedClaims behind the
-  // newest recorded claim is not foreign.
+  // The number of claims that the cluster record keeps. Older claims are dropped from the record. A delayed
+  // PUT request can still write such a claim to the store, where it would look foreign because the record
+  // lacks it. To avoid this false alarm, claims are numbered. A claim never counts as foreign if its number
+  // is at least kRecordedClaims below the number of the newest recorded claim.
   static constexpr std::size_t kRecordedClaims = 32;
 
   explicit ForkGuard(FileCluster& cluster) : cluster_(cluster) {}
@@ -44,9 +45,10 @@ class ForkGuard {
 
   // Makes has_waited() begin again with a new claim.
   void restart_wait() { waiting_since_.reset(); }
-  // Returns whether a wait has lasted kResponseTime without a foreign claim. The first call, also after
-  // restart_wait(), makes a claim and begins the wait. While has_found_fork() is true, the call returns false
-  // and makes no claim.
+  // Makes the caller wait between a claim and its deletions. The first call makes a claim, starts a timer and
+  // returns false. Later calls return true once the timer has run for kResponseTime. restart_wait() clears
+  // the timer, and so does finding a foreign claim. The next call then counts as a first call again. While
+  // has_found_fork() is true, this method returns false and makes no claim.
   [[nodiscard]] base::Result<bool> has_waited(const ChunkStore& store);
   // Returns whether the store has no foreign claim now. Before it deletes objects, the caller must get true
   // from has_waited(), then list the objects, and then get true from this method.

@@ -46,8 +46,8 @@ void record_failed_request(State& state, const Situation& situation, std::string
 void record_failed_validation(State& state, const Situation& situation, std::string error);
 void record_issuance(RateHistory& history, std::int64_t now_unix_s);
 
-// Schedules the certificate's renewal inside the renewal window that the ACME server recommends, and
-// schedules the next request for that window.
+// Chooses the certificate's renewal time inside the renewal window that the ACME server recommends. Also sets
+// the time at which to ask the server again, because the recommended window can change.
 void apply_renewal_window(StoredCertificate& certificate,
                           const acme::Result<std::optional<acme::RenewalWindow>>& window,
                           std::int64_t now_unix_s);

@@ -273,8 +273,10 @@ void RandomFaultRun::require_purged_logs() {
 
 void RandomFaultRun::run_fault_phase() {
   cluster_.start();
-  // Faults begin only after the cluster works. Bootstrap waits for all listed nodes, and a disk that was
-  // wiped before then would just be a new node.
+  // Faults begin only after the cluster has accepted writes, for two reasons:
+  // - Bootstrap waits for all listed nodes, so one node that is down would keep the cluster from forming.
+  // - Wiping a disk before bootstrap would not test recovery. The node has no data to lose yet, and would
+  //   simply start as a new node.
   require_progress("the new cluster did not accept writes");
   if (features_.uploads_files) {
     cluster_.observe_status([this](const SimulatedNode& node) { files_.on_status(node); });

@@ -26,8 +26,9 @@ class RetentionTable {
   RetentionTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::ninth) {}
   void clear_cache() { clock_.reset(); }
 
-  // In the next three functions, none as the room or conversation stands for the whole chat, and a period of
-  // 0 days means forever.
+  // The next three functions read and write a retention period, in days. A period of 0 means that messages
+  // are kept forever. To access the period of the whole chat, pass the id zero (none) for `room` or
+  // `conversation`.
   [[nodiscard]] std::optional<std::uint32_t> own_days(RoomId room);
   // Returns the conversation's own period, or else the chat's.
   [[nodiscard]] std::uint32_t days_for(ConversationId conversation);
