@@ -34,8 +34,8 @@ constexpr std::size_t kMaxStartupQueueBytes = 64UL * 1024 * 1024;
 // because rendering counts the open files, which takes milliseconds on a node with many connections.
 constexpr std::size_t kMetricsWorkBytes = 128UL * 1024;
 
-// Returns the client's deadline, or the default deadline counted from now. The router fixes the deadline
-// before it decodes the request, so that the time spent waiting for a worker counts towards it.
+// Returns the client's deadline, or the default deadline counted from now. The router computes the deadline
+// before it decodes the request, so that the time spent waiting for a worker counts towards the deadline.
 node::Deadline deadline_or_default(const std::optional<node::Deadline>& wanted) {
   return wanted.value_or(std::chrono::steady_clock::now() +
                          std::chrono::milliseconds(base::kDefaultDeadline_ms));

@@ -5,8 +5,8 @@
 // A read is never stale, for these reasons:
 //   1. A read gets the leader's commit index at the start of its round. That round starts after the read has
 //      arrived, and after an entry of the leader's own term has been committed.
-//   2. Heartbeats with the round's number are sent only after that, and a peer acknowledges the round only
-//      while it is in the leader's term.
+//   2. Heartbeats with the round's number are sent only after the round has started. A peer acknowledges the
+//      round only while the peer's term equals the leader's term.
 //   3. So responses from a quorum prove that no newer leader had been elected when the read arrived. Every
 //      write that was acknowledged before the read began is therefore at or below the read's index.
 //

@@ -40,8 +40,8 @@ std::string VapidSigner::authorization(const std::string& origin, std::int64_t n
     evict_least_recently_used();
   }
   CachedToken& cached = tokens_by_origin_[origin];
-  // std::abs() also renews the token if the clock has been set far back. The old token's expiry would then
-  // lie further in the future than the push service allows.
+  // Because of std::abs(), the token is also renewed if the clock has been set far back. After such a change
+  // of the clock, the old token's expiry may lie further in the future than the push service allows.
   if (cached.token.empty() || std::abs(now_unix_s - cached.signed_unix_s) >= kTokenRenewal_s) {
     cached = {.token = sign_token(origin, now_unix_s), .signed_unix_s = now_unix_s};
   }

@@ -51,8 +51,8 @@ class MainSuite : public ::testing::TestWithParam<std::tuple<DialectParam, Entry
   }
   static void TearDownTestSuite() { cluster().reset(); }
 
-  // After an election during a test, the chosen node's role may differ from the role in the test's name. That
-  // is harmless.
+  // Connects to the leader or to a follower, as the test's name says. An election during the test may change
+  // that node's role, which is harmless.
   void SetUp() override {
     const int leader = cluster()->wait_for_leader();
     const auto& [dialect, entry_node] = GetParam();
@@ -208,8 +208,9 @@ TEST_P(MainSuite, HooksAndRateLimits) {
   calls.define("$post", fmt::format(R"(token: "{}" payload: '{{"text": "disk full"}}')", hook.secret()));
   calls.define("$first", calls.expect(sender, "PostToHook", R"($post idempotency_key: "disk")"));
   calls.expect(sender, "PostToHook", R"($post idempotency_key: "disk")");
-  // Use the hook's id as the burst, because that id is different in each run of this test. The runs share one
-  // cluster, so with a fixed burst, the check below could pass on the value that an earlier run has set.
+  // Use the hook's id as the value of `burst`, because that id is different in each run of this test. The
+  // runs share one cluster. With a fixed value, the check below could succeed merely because an earlier run
+  // has set the same value.
   calls.expect(admin, "SetRateLimits", "bots { per_minute: 700 burst: $hook }");
   calls.expect(admin, "GetIntegrationSettings", "", "bots . per_minute: 700 burst: $hook ");
   calls.expect(admin, "UpdateHook", "hook_id: $hook enabled: false");

@@ -11,8 +11,8 @@ CommandResult CommandExecutor::apply(const CreateAccount& command) {
   if (!policy.allows_password({})) {
     return refuse(Verdict::passwords_disabled);
   }
-  // Check the right to register before the name, so that a caller without that right cannot find out which
-  // names are taken.
+  // Check first whether the caller may register, and only then whether the name is free. Otherwise a caller
+  // who may not register could find out which names are taken.
   const auto invitation = store_.access.check_registration(command.invitation, now_ms());
   if (!invitation) {
     return refuse(invitation.error());

@@ -26,12 +26,14 @@ CommandResult CommandExecutor::execute_once(const RequestKey& key, const Command
   return result;
 }
 
-// Checks that the request id is in the window of acceptable ids. The id must be higher than every id whose
-// stored result was deleted ("forgotten"), and must not be too far in the future.
+// Checks that the request id is in the window of acceptable ids. A request id begins with the time of its
+// creation, so ids are ordered by time. The id must be higher than every id whose stored result was deleted
+// ("forgotten"), and its time must not be too far in the future.
 //
-// The upper bound is counted from the wall time or from the highest forgotten id, whichever is later. Suppose
-// that a leader's clock was a year ahead, and that ids from that time were used and forgotten. New ids must
-// be higher than those, so they must be accepted even after the clocks are corrected.
+// The upper bound is counted from the wall time or from the time in the highest forgotten id, whichever is
+// later. Suppose that a leader's clock was a year ahead, and that ids from that time were used and forgotten.
+// Every new id must be higher than the forgotten ids. So ids that are a year ahead must still be accepted
+// after the clocks are corrected.
 Verdict CommandExecutor::check_request_id_window(const base::RequestId& id) const {
   const StateRow& row = store_.state_row;
   if (id <= row.highest_forgotten_id) {

@@ -8,9 +8,11 @@
 // - kSinceFormat is the state format that introduced the command.
 // - Fields gives each data member its field number in command.proto (chat/commands/field_list.h). Some
 //   messages and fields keep an older name there.
-// - validate() is optional. It adds to the checks that apply to every field of a given type.
+// - validate() is optional. It makes the checks that are specific to this command. Each field also gets the
+//   general checks for its type.
 // - required_format() is optional. It returns the state format that the command needs, if that depends on the
-//   fields' values. The default is the newer of kSinceFormat and the format that the Origin field requires.
+//   fields' values. Without this function, the command needs kSinceFormat or, if the command has a field of
+//   type Origin, the newer of kSinceFormat and Origin::format.
 #pragma once
 
 #include <cstdint>
@@ -73,8 +75,8 @@ class Command : public CommandVariant {
 // once all members support it (see node::NodeStatus).
 inline constexpr std::uint32_t kNewestCommand = std::variant_size_v<CommandVariant>;
 
-// Returns the state format that the command needs. Applying the command raises an older state to this format,
-// which therefore happens at the same position on every node (rule 19).
+// Returns the state format that the command needs. If the state has an older format, applying the command
+// upgrades the state to the needed format. Every node therefore upgrades at the same position (rule 19).
 [[nodiscard]] StateFormat required_format(const Command& command);
 // Returns the number of the newest command in `format`. A node that supports that command supports the
 // format.

@@ -24,8 +24,8 @@ void throw_if_stopped(const std::stop_token& stop) {
 
 std::unique_ptr<SQLite::Database> open_for_one_pass(const StateOptions& options) {
   auto db = open_immutable(options);
-  // A pass over the whole file reads most pages only once. A small cache stays in the processor's caches, and
-  // makes the pass a third faster.
+  // Scanning the whole file touches most pages only once, so SQLite needs no large page cache. A small page
+  // cache fits into the CPU caches, which makes the scan a third faster.
   db->exec("PRAGMA cache_size = -256");
   return db;
 }

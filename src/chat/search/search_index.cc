@@ -34,10 +34,10 @@ constexpr std::size_t kBytesPerStep = 512UL * 1024;
 // entry is unchanged is slow (one query per term), so each byte of such an entry counts this many times.
 constexpr std::size_t kUnchangedEntryWeight = 32;
 constexpr std::size_t kRowsPerClear = 1'000;
-// Limits the work for one page of search results. The page ends after this many candidates from
-// FtsQueries::exact, the query over the caller's conversations. A candidate is a message that the index
-// returns. A candidate does not count towards the limit if the caller may see it but its date or text does
-// not match the search. Every other candidate counts.
+// A candidate is a message that the index returns. One page of search results ends after this many candidates
+// from FtsQueries::exact, the query over the caller's conversations. This limits the work for the page. There
+// is one exception: a candidate is not counted if the caller may see it but its date or text does not match
+// the search. Only the page's deadline limits the work on such candidates.
 constexpr std::size_t kMaxExactCandidates = 5'000;
 // The same limit for the query over all conversations (FtsQueries::unscoped), which a search tries first.
 constexpr std::size_t kMaxUnscopedCandidates = 300;
@@ -72,9 +72,10 @@ using Tags = std::vector<std::string>;
 // A tag starts with '_', which real words never contain.
 std::string make_tag(char kind, auto id) { return std::string{'_', kind} + std::to_string(id.value()); }
 
-// Returns a tag, such as "_d2", that records how many of a message's files were already deleted when the
-// message was indexed. If the tag for the current count is missing, a file has been deleted since then, and
-// the file's name is still in the index.
+// Returns a tag that records how many of a message's files were already deleted when the message was indexed.
+// For example, suppose that two files of a message are deleted by now. If the message's index entry lacks the
+// tag "_d2", then a file was deleted after the message was indexed, and that file's name is still in the
+// index.
 std::string deleted_files_tag(std::size_t count) { return "_d" + std::to_string(count); }
 
 std::optional<AccountRow> find_account_by_name(Store& store, std::string_view input) {
@@ -298,8 +299,9 @@ class SearchIndex::IndexFile {
     }
     // The index can be ahead of the state, for example while the node reapplies entries that state.db lost in
     // a power failure. An account that the index knows as deleted may then still exist in the state.
-    // clear_deleted_account() checks each message only once, and leaves it in the index if it is still
-    // readable in the state. So wait until the state has caught up.
+    // clear_deleted_account() would find that account's messages readable, and would leave them in the index
+    // for good, because it checks each message only once. So call that function only after the state has
+    // caught up with the index.
     const bool may_clear = progress_.events == end;
     if (may_clear) {
       clear_deleted_account(store);
@@ -322,8 +324,8 @@ class SearchIndex::IndexFile {
   // before one of its files was deleted. Normally the deletion records an event that updates the index, but
   // state formats before 4 have no such event.
   void drop_deleted_file_names(Store& store, const DeletedFileCounts& messages) {
-    // Do not reindex from a state that is behind the index (see advance()), because its texts may be
-    // outdated.
+    // Do not reindex while the state is behind the index (see advance()), because the messages in the state
+    // may then have outdated texts.
     if (messages.empty() || store.state_row.applied < progress_.events) {
       return;
     }

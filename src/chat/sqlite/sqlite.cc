@@ -103,8 +103,9 @@ std::unique_ptr<SQLite::Database> open_for_writing(const StateOptions& options) 
     throw StateException{
         {.what = "cannot enable SQLite's WAL on this file system; the journal mode is " + mode}};
   }
-  // Make SQLite reread its WAL, so that the next checkpoint also copies the frames that a failed sync may
-  // have lost. This must happen before the first query.
+  // If a sync of the state file has failed, SQLite may count frames of its WAL as checkpointed although their
+  // pages never reached that file on disk. Make SQLite reread its WAL, so that the next checkpoint copies all
+  // frames again. This must happen before the first query.
   if (options.disk) {
     options.disk->reset_wal_index(sqlite3_db_filename(db->getHandle(), nullptr));
   }

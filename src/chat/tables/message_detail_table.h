@@ -1,8 +1,8 @@
 // MessageDetailTable holds the optional parts of messages: quotes, mentions, pins, captions, edit history and
 // reactions, and whether a message is retracted.
 //
-// The tables exist from state format 2 on, and the one for captions from format 5 on. Private to chat, and
-// used only on the thread that owns the Store.
+// The SQL tables of this class exist from state format 2 on, except that the table of captions exists from
+// format 5 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <optional>
@@ -63,8 +63,9 @@ class MessageDetailTable {
   // Returns the rows of the messages with an id in (after, last], oldest first.
   [[nodiscard]] std::vector<MessageDetailRow> between(MessageId after, MessageId last, std::size_t limit);
 
-  // A caption is text that the author sent together with files, as opposed to the generated list of the
-  // files' names. Captions are recorded from state format 5 on.
+  // The body of a message with files is either a caption, which is text that the author wrote, or a generated
+  // list of the files' names. insert_caption() records that the message's body is a caption. This is recorded
+  // from state format 5 on.
   void insert_caption(MessageId message);
   [[nodiscard]] bool has_caption(MessageId message);
 

@@ -1,6 +1,6 @@
-// RoomJoinTable stores the join notices of rooms, and the pending joins of new accounts, which a task carries
-// out later. The tables exist from state format 5 on. Private to chat, and used only on the thread that owns
-// the Store.
+// RoomJoinTable stores the join notices of rooms, and the pending joins. A pending join records that a task
+// has yet to add a new account to a room. The SQL tables of this class exist from state format 5 on. Private
+// to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <vector>

@@ -134,10 +134,10 @@ void default_to_installed_node(const args::ParsedCommandLine& parsed, const Sett
   }
 }
 
-// Exit code 3 means that the command had no effect. A command with --request-id retries an earlier attempt,
-// which may have taken effect even if the retry fails early, for example while looking up a room. So if such
-// a command ends with code 3 and no signal interrupted it, this function reports an unknown outcome. In all
-// other cases it returns `code`.
+// ExitCode::unavailable means that the command had no effect. But a command with --request-id retries an
+// earlier attempt. That attempt may have taken effect, even if the retry fails early, for example while
+// looking up a room. So if such a command ends with ExitCode::unavailable and no signal interrupted it, this
+// function reports an unknown outcome. In all other cases it returns `code`.
 ExitCode report_unfinished_retry(const CliContext& context, const args::ParsedCommandLine& parsed,
                                  ExitCode code) {
   const auto request_id = parsed.option_values.find("--request-id");
@@ -156,8 +156,8 @@ ExitCode report_unfinished_retry(const CliContext& context, const args::ParsedCo
 // - If a signal interrupted the command and `code` is ExitCode::unavailable, the process terminates by that
 //   signal, so that a surrounding shell loop stops too.
 // - If printing worked, the result is `code`.
-// - If the lost output held a new secret (see record_printed_secret()), the result is ExitCode::usage,
-//   because the secret is lost too.
+// - If printing failed and the output held a new secret (see record_printed_secret()), the result is
+//   ExitCode::usage, because the secret is lost.
 // - If the command's change in the cluster succeeded (see has_written()), the result is `code`. A failure
 //   code would make a script retry, and so repeat that change.
 // - Otherwise ExitCode::done becomes ExitCode::usage, and other codes stay as they are.

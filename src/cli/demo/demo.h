@@ -1,10 +1,11 @@
-// `parley demo` runs five local nodes and two simulated users who exchange messages, while the user or a
-// script injects faults. At the end it verifies that no message was lost or duplicated.
+// `parley demo` runs five local nodes and two simulated users who exchange messages. Meanwhile the person at
+// the keyboard or a script injects faults. At the end the demo verifies that no message was lost or
+// duplicated.
 //
 // Data flows in one direction:
-// 1. Keys and the script trigger actions, which ActionRunner applies to the LocalCluster.
+// 1. A key press or a step of the script selects an action, which ActionRunner applies to the LocalCluster.
 // 2. Workload's threads record writes in WriteHistory and AckTimes, and StatusPoller's threads collect the
-// nodes' statuses.
+//    nodes' statuses.
 // 3. Ten times a second, the main thread combines all of this into a Dashboard, lays it out and draws it.
 #pragma once
 

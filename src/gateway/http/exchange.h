@@ -94,9 +94,9 @@ class RequestHandler {
   virtual ~RequestHandler() = default;
   // Handles a request whose body has arrived completely.
   virtual void handle(const std::shared_ptr<Exchange>& exchange, Request request) = 0;
-  // Called for an HTTP/2 request as soon as its headers have arrived. Returns a receiver if the body is a
-  // stream of gRPC messages that are to be processed one at a time. Returns null if the request is to go to
-  // handle() once it is complete, or if this call has already responded.
+  // Called for an HTTP/2 request as soon as its headers have arrived. Returns a MessageReceiver if the body
+  // is a stream of gRPC messages that are to be processed one at a time. Returns null if handle() should get
+  // the request once the body is complete, or if this method has already sent a response.
   [[nodiscard]] virtual std::shared_ptr<MessageReceiver> open_message_stream(
       const std::shared_ptr<Exchange>& exchange, const Request& head) = 0;
   // Builds the error response, in the request's protocol, for a request that the connection rejects.

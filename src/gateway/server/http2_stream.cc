@@ -346,8 +346,8 @@ void Http2Stream::send_head(const Response& response, bool has_more) {
 
 ssize_t Http2Stream::provide_data(std::span<char> into, std::uint32_t& flags) {
   if (is<Closed>()) {
-    // Returning this code makes nghttp2 reset the stream, so that the client does not take the response for
-    // complete.
+    // Returning this code makes nghttp2 reset the stream, so that the client does not assume that the
+    // response is complete.
     return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   }
   auto* const stream = feed();

@@ -19,8 +19,9 @@
 namespace parley::importer {
 namespace {
 
-// Returns Parley's form of "@user" or "~channel". A reference to something unknown is returned unchanged. A
-// reference to another private channel is unchanged too, because only its members may learn its display name.
+// Returns Parley's form of "@user" or "~channel". For a channel, that form shows the channel's display name.
+// A reference to something unknown is returned unchanged. A reference to a private channel is unchanged too,
+// unless the post is in that channel, because only the channel's members may learn its display name.
 std::string convert_reference(std::string_view reference, const PostContext& context,
                               const Directory& directory) {
   const std::string name = chat::fold_name(reference.substr(1));

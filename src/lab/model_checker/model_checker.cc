@@ -10,8 +10,9 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// The highest limit on the number of states that a search accepts. State ids have 32 bits, and this value
-// leaves a margin below that, because a search may exceed its limit by the successors of one state.
+// Each search has a limit on its number of states, and this is the highest value allowed for that limit.
+// State ids have 32 bits. This value leaves a margin below the largest id, because a search may exceed its
+// limit by the successors of one state.
 constexpr std::uint64_t kLargestStateLimit = 2'000'000'000;
 
 // The term-order reduction explores only runs in which the steps of a term come before those of any later

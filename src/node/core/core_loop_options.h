@@ -38,8 +38,9 @@ struct CoreLoopOptions {
   // the loop publishes must include them, because the gateway uses the HTTP addresses in that status to
   // accept cross-origin requests from web apps that other nodes have served.
   std::vector<chat::NodeAddresses> announced_addresses{};
-  // The id of the first write or call that this node forwards to the leader, and of its first snapshot. It is
-  // random in each process run, so that a reply meant for an earlier run matches no request.
+  // The id of the first write or call that this node forwards to the leader, and of the first snapshot that
+  // this node sends. The id is random in each process run, so that a reply meant for an earlier run matches
+  // no request.
   std::uint64_t first_forward_id = 1;
 };
 

@@ -1,8 +1,9 @@
 // PieceRequestQueue holds the requests for pieces of one snapshot until the SnapshotSender may answer them.
 //
-// Pieces pass through the network thread, which also runs Raft. While clients are writing, the queue
-// therefore releases each receiver's requests one at a time and at a limited rate. A receiver sees only a
-// slow link, so receivers that run an older release need no support for this.
+// Pieces pass through the network thread, which also runs Raft, so a fast transfer would delay the writes of
+// clients. While clients are writing, the queue therefore releases each receiver's requests one at a time and
+// at a limited rate. To a receiver, this rate limit just looks like a slow link, so it also works with
+// receivers that run an older release.
 //
 // Passive. Used only by the SnapshotSender.
 #pragma once

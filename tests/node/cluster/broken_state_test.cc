@@ -286,10 +286,11 @@ TEST_F(BrokenState, ReadersSwitchToRebuiltStateFile) {
   }
 }
 
-// 1. A logout is applied, its event is published, and it is acknowledged.
+// 1. A logout is applied and acknowledged, and its event is published.
 // 2. The SQLite commit fails, so the session exists again in this node's state.
 // 3. A client starts a watch with the old session.
-// 4. The logout is replayed, which does not publish its event again. The watch must end nevertheless.
+// 4. The node applies the logout again, but does not publish the event a second time. The watch must end
+//    nevertheless.
 TEST_F(BrokenState, WatchEndsEvenIfItsLogoutWasRolledBackAndReplayed) {
   class EndSink final : public WatchSink {
    public:
