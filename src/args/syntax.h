@@ -8,7 +8,7 @@
 namespace parley::args {
 
 // New programs use `standard`. `legacy` keeps the command lines of parleyd and parley_sim working as they
-// were released. README.md lists the differences.
+// were released. src/args/README.md lists the differences.
 enum class Syntax : std::uint8_t { standard, legacy };
 
 // Returns "--name" for "--name=value", and any word without "=" unchanged.

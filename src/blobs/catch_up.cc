@@ -24,8 +24,8 @@ bool CatchUp::step() {
   }
   const ScrubReport report = scrubber_.report_of(required_round_);
   if (report.missing > 0 && scrubber_.have_links_changed() && repeats_left_ > 0) {
-    // Repeat the round. A peer that connected during the round may have the missing blobs, but was not asked
-    // for those that the round had already passed.
+    // Repeat the round. A peer that connected during the round may have the missing blobs. The scrubber did
+    // not ask that peer for the blobs that it found missing before the peer connected.
     --repeats_left_;
     required_round_ = scrubber_.request_round();
     return false;

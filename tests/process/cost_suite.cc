@@ -123,8 +123,9 @@ TEST(CostSuite, ReplicatedChunkStaysWithinAllocationAndSyscallBudget) {
   }
 }
 
-// Creates `count` small files on a single node, and returns the average cost of connecting and writing one.
-// The node is frozen while the requests are sent, so that they arrive together however slow the test is.
+// Creates `count` small files on a single node, and writes the content of each file over a new connection.
+// Returns the average cost of one such connection and write. The node is frozen while the requests are sent,
+// so that they arrive together however slow the test is.
 Cost cost_of_simultaneous_small_files(CountedCluster& counted, int count) {
   std::vector<std::string> bodies;
   for (int i = 0; i < count; ++i) {

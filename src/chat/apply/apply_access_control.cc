@@ -232,8 +232,9 @@ CommandResult CommandExecutor::apply(const SetStanding& command) {
   if (command.standing == Standing::admin && store_.is_bot(account->id)) {
     return refuse(Verdict::not_for_bots);
   }
-  // Admins cannot change their own status, so an admin who runs this command remains one. If two admins
-  // demote each other, the second command fails may_administer() above.
+  // Admins cannot change their own status, so an admin who runs this command remains an admin. At least one
+  // admin is therefore left after such a command. This holds even if two admins demote each other at the same
+  // time, because the second command fails may_administer() above.
   if (account->id == actor_of(command)) {
     return refuse(Verdict::targets_own_account);
   }

@@ -192,8 +192,9 @@ bool DeliveryRules::has_read(const MessageFacts& message, const Member& member) 
   return item && !item->is_unread;
 }
 
-// Returns whether the member has read the activity item that an edit created at `first` or later. Read
-// positions cannot show this, because the member may have read the message before the edit.
+// Returns whether the member has read the activity item that an edit created. Only an edit whose position is
+// at least `first` counts. The member's read position cannot answer this question, because the member may
+// have read the message before the edit.
 bool DeliveryRules::has_read_edit(const MessageFacts& message, const Member& member, Position first) {
   const auto item = store_.activity.find(member.membership.account, message.location.id, false);
   return item && item->order >= first && !item->is_unread;

@@ -16,7 +16,8 @@ struct PortCheck {
 [[nodiscard]] bool is_port_free(std::uint16_t port, PortCheck check = {});
 
 // A range of ports that several programs share, divided into blocks. The range should lie below the kernel's
-// ephemeral ports, which serve outgoing connections and binds to port 0.
+// ephemeral ports. The kernel assigns those ports to outgoing connections, and to sockets that are bound
+// to port 0.
 struct PortRange {
   // The name of the range. It is part of the names of the lock files that reserve the blocks.
   std::string_view name;
@@ -25,9 +26,11 @@ struct PortRange {
   unsigned blocks = 0;
 };
 
-// Reserves one block until this process exits, using a lock file in /tmp. Other programs that reserve blocks
-// of this range therefore do not take the ports of a stopped node. Returns the block's first port, or nullopt
-// if all blocks are taken.
+// Reserves one block until this process exits, using a lock file in /tmp. Returns the block's first port, or
+// nullopt if all blocks are taken.
+//
+// The caller may stop a node and restart it on the same ports. Those ports look free in between, so the
+// reservation is needed to keep other programs that share this range from taking them.
 [[nodiscard]] std::optional<unsigned> reserve_port_block(const PortRange& range);
 
 }  // namespace parley::launcher

@@ -110,8 +110,10 @@ class FrameWire final : public PeerWire, public std::enable_shared_from_this<Fra
   bool was_full_ = false;
   bool close_after_flush_ = false;
   bool allows_large_frames_ = false;
-  // True if a recent read was larger than a ping plus a pong. The peer's ping may be stuck behind such data,
-  // so on_keepalive_tick() sends an unsolicited pong and clears this flag.
+  // True if a recent read from the socket returned more bytes than one ping and one pong, which suggests that
+  // the peer is sending data. A ping from the peer may be queued behind that data, and the peer could time
+  // out while it waits for the pong. To prevent that, on_keepalive_tick() sends an unsolicited pong, and then
+  // clears this flag.
   bool has_received_data_ = false;
 };
 

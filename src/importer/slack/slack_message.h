@@ -1,5 +1,5 @@
-// Converts one message of a Slack export. Its key is its `ts`, a timestamp such as "1700000000.000200" that
-// Slack keeps unique within a conversation.
+// Converts one message of a Slack export. The importer identifies a message by its `ts` field, a timestamp
+// such as "1700000000.000200" that Slack keeps unique within a conversation.
 #pragma once
 
 #include <set>

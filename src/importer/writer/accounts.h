@@ -24,8 +24,9 @@ class Accounts {
   // `source` names the source chat. The names in `links` must be in lower case.
   Accounts(Destination& destination, std::string source, AccountLinks links);
 
-  // Makes `directory` avoid the names of existing accounts, and ask this object whether a person already has
-  // an account. Call this before the export is read.
+  // Gives `directory` the names of the existing accounts, so that it chooses other names for new accounts.
+  // Also gives `directory` a callback that finds out whether a person already has an account. Call this
+  // before the export is read.
   [[nodiscard]] Status attach_to(Directory& directory);
   // Call the next three functions after the export has been read.
   //

@@ -65,8 +65,8 @@ bool MaintenanceProposer::can_raise_format() const {
 // A Tick writes the current cluster time to the log. It is due in two cases:
 // - Something in the state, such as a session, has reached its expiry time.
 // - Something will expire later, and much cluster time has passed since the last entry. A new leader
-//   continues from the cluster time in the log, so without this Tick nothing would ever expire in an idle
-//   cluster with occasional elections.
+//   continues from the cluster time in the log, so each change of leader loses the time since the last entry.
+//   Without this Tick, an idle cluster with occasional elections might never reach the expiry time.
 bool MaintenanceProposer::is_tick_due(SteadyTime now) const {
   const std::int64_t next_expiry_ms = progress_.next_expiry_ms.load(std::memory_order_relaxed);
   return next_expiry_ms <= clock_.cluster_time_ms(now) ||

@@ -35,8 +35,9 @@ class BlobRouter final : public BlobAccess {
     return local_.placement().surplus_blobs();
   }
 
-  // Pauses or resumes the deletion of blobs. A backup pauses it, because its copy of the state may refer to
-  // chunks of deleted files.
+  // Pauses or resumes the deletion of blobs. A backup pauses the deletion, because a file may be deleted
+  // after the backup has copied the state. That copy still refers to the file's chunks, so the backup needs
+  // their blobs.
   void pause_deletion(bool is_paused) {
     local_.placement().set_backup_open(is_paused);
     local_.pause_deletion(is_paused);

@@ -2,10 +2,10 @@
 // the node's disk was restored from an old copy (a stale disk; see docs/protocol.md, rule 14). Such a node
 // must not vote, or it could help to elect a leader that lacks committed entries.
 //
-// Nodes exchange the position up to which each member's log was durable, and record these positions in their
-// own logs so that they survive a restart. A node whose log ends before its recorded position stops sending
-// and receiving Raft messages. The node wipes its data and rejoins as a new incarnation once the leader no
-// longer depends on it.
+// Nodes exchange the position up to which each member's log was durable. Each node writes these positions to
+// its own log, so that it still knows them after a restart. If a node's log ends before the position that was
+// recorded for that node, the node stops sending and receiving Raft messages. It waits until the leader has
+// demoted it to a learner, and then wipes its data and rejoins as a new incarnation.
 //
 // Each member has two positions: a durable position (raft::DurablePositions) and a committed position
 // (raft::CommittedPositions). Messages and the log carry both kinds in one list, in which a member's first

@@ -35,9 +35,10 @@ void refuse_attempt(PendingWrite& write, base::Error error) {
 bool frees_space(std::string_view bytes) {
   const auto command = chat::decode_command(bytes);
   if (const auto* const failed_login = command ? std::get_if<chat::WrongPassword>(&*command) : nullptr) {
-    // A DeleteAccount with a wrong password enters the log as WrongPassword. That frees no space, but must be
-    // accepted whenever DeleteAccount is. Otherwise DISK_FULL would reveal that a password is wrong, and an
-    // attacker could test passwords without the failed logins being counted (rule 18).
+    // When disks are nearly full, check_free_space() accepts only the commands for which this function
+    // returns true. A DeleteAccount with a wrong password enters the log as WrongPassword, which frees no
+    // space but must be accepted too. Otherwise only a wrong password would get the error DISK_FULL. An
+    // attacker could then test passwords without the failed logins being counted (rule 18).
     return failed_login->is_for_deletion;
   }
   if (const auto* const changed = command ? std::get_if<chat::ChangeMessage>(&*command) : nullptr) {

@@ -18,8 +18,9 @@ namespace parley::operations {
 inline constexpr std::string_view kOutdatedSubscription =
     "the device subscribed with a key that has been replaced; it subscribes again when the web app is opened";
 
-// Returns true if the account's quiet hours include the given time. The hours apply in their own time zone.
-// If this node does not know that zone, they apply in the device's zone, or failing that in UTC.
+// Returns true if the account's quiet hours include the given time. Quiet hours are stored with a time zone,
+// and apply in that zone. If this node does not know that zone, it uses the device's zone, or failing that
+// UTC.
 [[nodiscard]] bool is_quiet_time(const chat::DuePush& push, std::int64_t now_unix_s);
 
 // The title has the same form as in the notifications that an open tab shows (web/src/model/notifier.ts).

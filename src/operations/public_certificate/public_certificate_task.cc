@@ -18,8 +18,8 @@ using public_certificate::Step;
 // How often a node checks for a new certificate or a due step. Each check reads the local state twice.
 constexpr std::chrono::milliseconds kCertificateCheckInterval{1'000};
 // How soon to retry while the node's state cannot be read, as is the case just after a start. The wait is
-// short because the state holds the public certificate. Until it is read, a node without a local copy of that
-// certificate presents one from the private CA, about which browsers warn.
+// short because the state holds the public certificate. Until the state is read, a node without a local copy
+// of the public certificate presents a certificate from the private CA instead, and browsers show a warning.
 constexpr std::chrono::milliseconds kUnreadableStateRetry{100};
 
 void perform_certificate_step(Step step, public_certificate::StepContext& context) {
@@ -97,9 +97,10 @@ std::chrono::milliseconds PublicCertificateTask::run_once(const std::stop_token&
 }
 
 bool PublicCertificateTask::advance(const std::stop_token& stop) {
-  // Both reads are linearizable, so a node that is cut off from the majority sends no ACME requests. The
-  // rotation record is read second, so that its count of finished rotations is at least the generation of
-  // every key in the State (see state.h).
+  // Read the State and then the CA rotation record. Both reads are linearizable, so they fail on a node that
+  // is cut off from the majority, and such a node sends no ACME requests. The rotation record is read second,
+  // so that its number of finished rotations is at least the generation of every key in the State (see
+  // state.h).
   const auto stored =
       public_certificate::read_state(secrets_, settings_.domain, node::ReadMode::linearizable);
   if (!stored) {
@@ -161,9 +162,9 @@ bool PublicCertificateTask::save(const State& state, const public_certificate::V
     save_error_.clear();
     return written.has_value();
   }
-  // The failed save has lost `state.backoff`, which would slow down the requests to the ACME server. Pause
-  // this node's task instead. If the task has contacted that server, the pause doubles with each failed save,
-  // up to a limit.
+  // Normally `state.backoff` slows down the requests to the ACME server, but the save failed, so the backoff
+  // was not stored. Pause this node's task instead. If the task has contacted the ACME server, the pause
+  // doubles with each failed save, up to a limit.
   constexpr unsigned kMaxDoublings = 8;
   const bool has_sent_requests = session_.directory.has_value() || !state.backoff.error.empty();
   pause(has_sent_requests ? std::int64_t{1} << std::min(failed_saves_++, kMaxDoublings) : 1);

@@ -60,8 +60,8 @@ struct Transfer {
 };
 
 struct Leader {
-  // One for each other member, and for each member that this leader has removed, until the removal is
-  // committed. Sorted by member.
+  // The progress of each other member, sorted by member. A member that this leader has removed stays in the
+  // list until its removal is committed.
   std::vector<Progress> peers;
   Index term_start;         // The index of the no-op entry that began this term.
   std::uint64_t round = 0;  // The number of the newest heartbeat round.

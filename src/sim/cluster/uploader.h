@@ -1,7 +1,7 @@
-// Uploader is a simulated client that uploads files of one chunk, and occasionally deletes one. For each
-// chunk it takes the same steps as service/handlers/upload_download_handlers.cc does in a cluster without a
-// file store, through one node. After a failure it starts over with a new file and a newly drawn node. Not
-// thread-safe.
+// Uploader is a simulated client that uploads files, and occasionally deletes a file. Each file consists of
+// one chunk. An upload goes through one node, and takes the same steps as
+// service/handlers/upload_download_handlers.cc does in a cluster without a file store. After a failure, the
+// uploader starts over with a new file and a newly drawn node. Not thread-safe.
 #pragma once
 
 #include <cstdint>

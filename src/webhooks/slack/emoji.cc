@@ -48,8 +48,9 @@ std::optional<std::string_view> find_emoji(std::string_view name) {
   if (const auto emoji = find_in_emoji_table(name)) {
     return emoji;
   }
-  // The emoji has no variant with this tone, so use the plain emoji if the tone is valid. The table has a row
-  // for each valid tone, such as "skin-tone-2".
+  // `name` may combine an emoji with a skin tone for which that emoji has no variant. In that case, use the
+  // plain emoji if the tone is valid. A tone is valid if the table has a row for the tone alone, such as
+  // "skin-tone-2".
   const std::size_t split = name.find("::skin-tone-");
   const bool has_valid_tone = split != std::string_view::npos && find_in_emoji_table(name.substr(split + 2));
   return has_valid_tone ? find_in_emoji_table(name.substr(0, split)) : std::nullopt;

@@ -61,8 +61,8 @@ class WrongState : public ::testing::Test {
   }
   [[nodiscard]] std::string state() const { return cluster_.folder(1) + "/state.db"; }
   [[nodiscard]] std::vector<std::string> inbox() { return cluster_.inbox(1, ReadMode::linearizable, anna_); }
-  // Writes the state of a separate cluster to `to`. It has the account "stranger", and a higher position than
-  // this cluster has after SetUp().
+  // Writes the state of a separate cluster to the path `to`. That state contains the account "stranger". Its
+  // position is higher than the position of this test's cluster after SetUp().
   void make_foreign_state(const std::string& to) {
     TestCluster other(1);
     other.start_all();
