@@ -51,8 +51,8 @@ std::map<std::string, Format> find_exports(const Archive& archive) {
       if (std::ranges::count(path, '/') != depth) {
         continue;
       }
-      // Test this first, because a line in one of Parley's files could resemble the start of a Mattermost
-      // file.
+      // Check for Parley's format before Mattermost's, because a file in a Parley export could begin like a
+      // Mattermost file.
       if (archive.entries().contains(fmt::format("{}{}", folder_of(path), kParleyManifest))) {
         exports.emplace(folder_of(path), Format::parley);
       } else if (is_slack_list(file_name_of(path))) {

@@ -33,9 +33,10 @@ bool is_node_entry(const std::string& name) {
 }
 bool is_log_segment(const std::string& name) { return wal::parse_segment_file_name(name).has_value(); }
 
-// Returns true for an entry that is left in place and does not prevent emptying the folder:
+// Returns true for an entry that empty_data_folder() and set_data_folder_aside() ignore. They neither remove
+// such an entry nor fail because of it. These entries are ignored:
 // - Entries that file systems, desktops and file servers create by themselves.
-// - The lock file, which is held during the operation.
+// - The lock file, which those two functions hold while they work.
 // - Data that was set aside earlier.
 bool is_ignored_entry(const std::string& name) {
   constexpr std::string_view kNames[] = {"lock",
@@ -188,9 +189,10 @@ std::uint64_t file_system_type(const std::string& path) {
 }
 
 std::optional<std::string> shared_folder_warning(const std::string& path, std::uint64_t type) {
-  // The types of file systems that several machines can mount at once. A data folder on one of them causes a
-  // warning instead of an error, because usually just one machine mounts it. FUSE is listed because of sshfs
-  // and GlusterFS, and 9p because virtual machines use it for their disks.
+  // The types of file systems that several machines can mount at once. On these, the node's lock may fail to
+  // keep another machine out of the data folder. That causes only a warning, not an error, because usually
+  // just one machine mounts the folder. FUSE is listed because sshfs and GlusterFS use it. 9p is listed
+  // because virtual machines use it to mount their host's folders.
   constexpr std::pair<std::uint64_t, std::string_view> kShared[] = {
       {0x6969, "NFS"},      {0x517b, "SMB"},           {0xff534d42, "SMB"},  {0xfe534d42, "SMB"},
       {0x00c36400, "Ceph"}, {0x0bd00bd0, "Lustre"},    {0x01161970, "GFS2"}, {0x7461636f, "OCFS2"},

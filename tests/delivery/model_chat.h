@@ -28,9 +28,11 @@ class ModelChat {
   [[nodiscard]] const std::map<chat::ReceiverId, chat::Receiver>& receivers() const { return receivers_; }
   [[nodiscard]] const std::map<base::Position, ModelMessage>& messages() const { return messages_; }
 
-  // Each of the next five functions appends one entry to the log. No account may have both a push
-  // subscription and a hook. `origin` identifies the receiver's server. If it is empty, the receiver gets its
-  // own server.
+  // Each of the next five functions appends one entry to the log.
+  //
+  // In add_receiver(), `origin` identifies the server to which the receiver's pushes or calls go. If `origin`
+  // is empty, the receiver shares its server with no other receiver. A test must not give one account both a
+  // push subscription and a hook.
   chat::ReceiverId add_receiver(chat::ReceiverKind kind, chat::AccountId account,
                                 const std::string& origin = {});
   void change_receiver(chat::ReceiverId id);

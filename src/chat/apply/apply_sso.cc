@@ -45,8 +45,8 @@ CommandResult CommandExecutor::apply(const LogInWithSso& command) {
     account = link.reset_account;
     store_.sso.link(account, issuer, command.subject);
     store_.access.erase_links_of(account);
-    // Remove the account's password, because it may have been stolen. The emergency admin keeps its password,
-    // to be able to log in without the provider.
+    // The reason for the reset may be that the account's password was stolen, so remove the password. The
+    // emergency admin keeps its password, to be able to log in without the provider.
     if (account != store_.login_policy.get().emergency_admin) {
       store_.accounts.set_password(account, {}, "");
     }

@@ -26,14 +26,18 @@ enum class ImportKeyKind : std::uint8_t {
 // The set of keys within which an import key is unique.
 struct ImportScope {
   ImportKeyKind kind{};
-  // One source conversation can be imported into several conversations. For a message's key, this field is
-  // the first of those conversations. For a member's key, it is the room. For other keys, it is none.
+  // The value depends on `kind`:
+  // - For a message, the first conversation into which the message's source conversation was imported. (One
+  //   source conversation can be imported into several conversations.)
+  // - For a member, the room to which the member was added.
+  // - For the other kinds, none.
   ConversationId conversation;
   bool operator==(const ImportScope&) const = default;
 };
 
-// Members and pictures use ids from this chat as their import keys. A member's key is the account id, and a
-// picture's key is the id of its account or room.
+// Returns the import key of a room's member or of a picture. Unlike other import keys, these keys are ids in
+// the destination chat, not in the source chat. A member's key is the member's account id. A picture's key is
+// the id of the account or room that has the picture.
 [[nodiscard]] std::string import_key_of(auto id) { return std::to_string(id.value()); }
 
 // What an earlier import has stored under one key.
@@ -58,8 +62,9 @@ struct ImportTarget {
   ConversationId id;
   bool is_public = false;
   bool hides_past = false;
-  // True if the conversation has a message that was not imported, or is a private room or group that all
-  // members have left.
+  // True if the conversation is closed to imports, for one of two reasons:
+  // - It has a message that was not imported.
+  // - It is a private room or group that all members have left. Despite its name, the field covers this case.
   bool is_in_use = false;
   std::int64_t newest_message_unix_ms = 0;
   // The position at which an import last locked or unlocked the conversation. None if no import ever did.
@@ -67,8 +72,8 @@ struct ImportTarget {
   bool is_locked = false;
 
   // Whether an import may use this conversation instead of creating one. Rooms are matched only by name, so
-  // the source room and this room must both be public, and neither may hide its past. Otherwise the wrong
-  // people could read the history.
+  // the source room and this room may have different members. To keep the wrong people from reading the
+  // history, both rooms must be public, and neither may hide its past.
   [[nodiscard]] bool can_be_taken_over(bool is_room, bool is_history_public) const {
     return !is_in_use && lock_version.is_none() &&
            (!is_room || (is_history_public && is_public && !hides_past));

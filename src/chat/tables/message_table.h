@@ -1,5 +1,5 @@
-// MessageTable stores the messages of all conversations and rooms. Private to chat, and used only on the
-// thread that owns the Store.
+// MessageTable stores the messages of all direct conversations and rooms. Private to chat, and used only on
+// the thread that owns the Store.
 #pragma once
 
 #include <functional>

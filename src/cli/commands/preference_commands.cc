@@ -1,5 +1,5 @@
-// The commands for the preferences that all of an account's clients share: notifications, quiet-hours,
-// favorite and favorites.
+// The commands `notifications`, `quiet-hours`, `favorite` and `favorites`. They show or change the
+// preferences that all of an account's clients share.
 #include <fmt/format.h>
 
 #include <algorithm>

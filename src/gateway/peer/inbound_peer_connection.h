@@ -16,8 +16,8 @@
 
 namespace parley::gateway {
 
-// Logs problems with inbound connections, each distinct line once. Any host can connect and cause new lines
-// without end, so the number of lines per minute is limited too.
+// Logs problems with inbound connections, and writes each distinct log line only once. The number of lines
+// per minute is limited too, because any host can connect and trigger an unlimited number of distinct lines.
 class InboundProblemLog {
  public:
   void report(PeerContext& context, const PeerLogLine& line);

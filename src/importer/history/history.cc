@@ -54,9 +54,10 @@ Result<bool> History::store_unless_copy(Message& message) {
     return std::unexpected(earlier.error());
   }
   const auto content_of = [this](const Message& each) {
-    // If the message's key names an author, use that author, even if the message is attributed to a bot. A
-    // checksum of `content` may be appended to the key below, so `content` must be the same as in earlier
-    // releases.
+    // Do not change how `content` is built. A checksum of `content` may be appended to the message's key
+    // below, and a repeated import must produce the same key, even if an earlier release made the first
+    // import. For this reason, if the key names an author, `content` uses that author, even if the message is
+    // attributed to a bot.
     const std::string author = directory_.message_keys_name_authors()
                                    ? each.key.substr(each.key.find(':') + 1)
                                    : directory_.at(each.author).key;
@@ -73,8 +74,9 @@ Result<bool> History::store_unless_copy(Message& message) {
   return spool_.add(message);
 }
 
-// Adds the copy's reactions and pin to the stored message. The copy can differ from that message if someone
-// has combined exports from different days into one.
+// `copy` is a second occurrence, in the export, of a message that is already stored. Adds the reactions and
+// the pin of `copy` to the stored message. The two can differ if someone has combined exports from different
+// days into one.
 Status History::merge_into_original(const Message& copy) {
   auto original = spool_.get(copy.conversation, copy.key);
   if (!original) {

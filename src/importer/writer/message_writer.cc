@@ -34,9 +34,12 @@ std::size_t weight_of(const Message& message) {
   return weight;
 }
 
-// Returns a checksum of what can change after a message was sent. The text is left out, because its
-// conversion depends on names that can change too. The result is 0 for a message without edits, pin,
-// retraction or reactions, because SQLite stores a 0 without using space.
+// Returns a checksum of what can change after a message was sent: the time of its last edit, its pin, its
+// retraction and its reactions. The text is left out, because the importer writes names into the text when it
+// converts mentions. A renaming would therefore make an unedited message look changed.
+//
+// The result is 0 for a message without edits, pin, retraction or reactions. That saves space, because SQLite
+// needs no bytes for the value 0.
 std::uint32_t fingerprint_of(const Message& message) {
   std::string changes = message.edited_at_unix_us == 0 ? "" : std::to_string(message.edited_at_unix_us);
   changes += message.is_pinned ? " pinned" : "";

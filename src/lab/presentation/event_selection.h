@@ -19,17 +19,20 @@ namespace parley::lab {
 
 enum class Visibility : std::uint8_t {
   drawn,
-  // The diagram draws no arrow for the event, and counts it among its step's "repeated messages". In a group
-  // of similar delivered messages, only the first and the last get an arrow. In a group of similar lost
-  // messages, only the first gets one. If many of a step's repeated messages were delivered, the diagram also
-  // shows a sample of them as a bundle of lines.
+  // The diagram draws no arrow for the event, and only counts it among its step's "repeated messages". This
+  // applies to:
+  // - all but the first and last of a group of similar delivered messages;
+  // - all but the first of a group of similar lost messages.
+  // If many of a step's repeated messages were delivered, the diagram also shows a sample of them as a bundle
+  // of lines.
   summarized,
   // The diagram leaves the event out. This applies to:
   // - periodic messages, such as heartbeats;
   // - all but the first and last of a group of similar notes;
-  // - the start of each read at the end of a run (in the epilogue, see RunRecord::steps), and all network
-  //   messages after the first such read has started;
-  // - the result of such a read, if the previous such read had the same user and the same result.
+  // - the start of each final read, which is a read that the simulator makes at the end of a run (see
+  //   RunRecord::steps);
+  // - all network messages after the first final read has started;
+  // - the result of a final read, if the previous final read had the same user and the same result.
   omitted
 };
 

@@ -11,8 +11,8 @@
 namespace parley::lab {
 
 // Chooses the positions of a diagram's labels and arrow ends. The caller places these items in the order of
-// their events. An item may lie beside an earlier item, but its position is never more than a pixel above the
-// earlier item's position.
+// their events. Time runs down the diagram, so each item lies below or beside the earlier items, and never
+// more than one pixel above them.
 class LabelPlacer {
  public:
   // Centers a label on `lane`, the vertical line of one node, as far as the diagram's edges allow.

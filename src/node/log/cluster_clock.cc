@@ -13,8 +13,9 @@ namespace {
 // response is delayed, the time in it is old on arrival, so even a correct clock looks slow.
 //
 // The tolerance must also be small, because the leader may take its wall time from a slow clock that is
-// within the tolerance. A request id contains the client's time, and is rejected if that time is more than
-// kMaxRequestIdAhead_ms ahead of the leader's wall time. The tolerance is therefore only half of that limit.
+// within the tolerance. A client with a correct clock then appears to be ahead of the leader. A request id
+// contains the client's time, and is rejected if that time is more than kMaxRequestIdAhead_ms ahead of the
+// leader's wall time. To keep such a client's ids valid, the tolerance is only half of that limit.
 constexpr std::int64_t kOffsetTolerance_ms = base::kMaxRequestIdAhead_ms / 2;
 
 std::int64_t steady_ms(SteadyTime now) {

@@ -21,8 +21,8 @@ constexpr std::size_t kRecoveryRead_bytes = 4UL * 1024 * 1024;
 using RecoveryResult = std::expected<void, std::string>;
 
 RecoverySummary summarize_recovery(const DataFolder& folder, base::NodeId id) {
-  // The log may record two positions for a member (see RollbackDetector). DurablePositions keeps only the
-  // later one.
+  // `peer_positions` may list a member twice: with its durable position and with its committed position (see
+  // RollbackDetector). DurablePositions keeps only the higher of the two, which is the durable position.
   const raft::DurablePositions positions({id, folder.recovered.incarnation}, folder.recovered.peer_positions);
   const raft::RecoveredLog& log = folder.recovered.log;
   RecoverySummary summary{.last_index = log.last,

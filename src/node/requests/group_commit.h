@@ -7,10 +7,11 @@
 // the other group receives its results and sends its next writes. While the estimated number of writers is
 // small, the leader does not wait for further writes.
 //
-// The number of writers is estimated from how many writes arrive within kMaxBatchDelay. If a batch gets fewer
-// writes than the leader waited for, its actual size becomes the estimate. An estimate expires after at most
-// a second. If many writes are waiting then, the leader waits for an extra large batch, to measure the number
-// again.
+// The leader estimates the number of writers by letting one batch wait for an unusually large number of
+// writes, for at most kMaxBatchDelay. The size of that batch becomes the estimate. The leader also lowers the
+// estimate whenever a batch gets fewer writes than the leader waited for: the size of that smaller batch
+// becomes the estimate. An estimate expires after at most a second. After the expiry, the leader makes a new
+// estimate as soon as many writes are waiting.
 //
 // Passive. Used only on the core thread.
 #pragma once

@@ -29,8 +29,8 @@ struct FolderOwner {
 // Returns an error message if the node must not use the folder. There are two such cases:
 // - The folder belongs to another node, which this process would impersonate.
 // - The folder holds a cluster that was bootstrapped with one node and has one member, but `--cluster` lists
-//   other nodes. Those nodes may be single-node clusters too, so users would register at nodes that do not
-//   share their data.
+//   other nodes. That flag cannot add nodes to an existing cluster, and each listed node may be a single-node
+//   cluster too. The nodes would then look like one chat, but each would have separate accounts and messages.
 [[nodiscard]] std::optional<std::string> check_folder_owner(const std::string& path, const FolderOwner& owner,
                                                             const StartupIdentity& identity);
 
@@ -48,9 +48,14 @@ struct FolderOwner {
 // creates no files.
 [[nodiscard]] bool is_log_missing(wal::FileSystem& files, const std::string& path);
 
-// Returns an error message if the folder at `path` has lost its log, as shown by a state file or by a file
-// that got kLostLogSuffix after an earlier loss. Call this only if the log is missing or has no entries. This
-// function reads no files, so `names` must leave out state files that are known to be empty.
+// Returns an error message if the folder at `path` has lost its log. Call this only if the log is missing or
+// has no entries. `names` lists the files in the folder. Two kinds of file show that the folder once had a
+// log:
+// - a state file, because a state results from applying a log;
+// - a file with kLostLogSuffix in its name, which is a state that was renamed after an earlier loss.
+//
+// An empty state file is no such evidence. This function reads no files, so the caller must remove from
+// `names` the state files that it knows to be empty.
 [[nodiscard]] std::optional<std::string> check_for_lost_log(const std::string& path,
                                                             const std::vector<std::string>& names);
 

@@ -149,8 +149,10 @@ health::NodeObservation NodeReports::observe(const node::MemberStatus& member,
   } else if (!status.writable && !addresses.hides_client_port()) {
     observation.report = probe_node_without_our_data(addresses, status.cluster_id, deadline);
   }
-  // A peer is in contact if it answered the request. `member.healthy` is used only for a peer of an older
-  // release, because on a follower it just means that a connection is open, even if the peer's process hangs.
+  // A peer is in contact if it answered the request. A peer of an older release does not support the request,
+  // so it is in contact if it answered the probe or if `member.healthy` is true. `member.healthy` is only a
+  // fallback, because it is weak evidence: while this node is a follower, an open connection makes it true,
+  // even if the peer's process hangs.
   observation.is_in_contact = is_older_release ? observation.report || member.healthy : response.has_value();
   if (!observation.report) {
     const std::string& address = is_older_release ? member.client_address : member.peer_address;

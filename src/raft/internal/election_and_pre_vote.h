@@ -22,17 +22,20 @@ void become_follower(CoreState& state, Term term, std::optional<Member> leader);
 // synced yet (see disk_is_behind()), the pre-vote is postponed to the next tick.
 void campaign(CoreState& state);
 
-// Returns true if this node has entry 1, is allowed to campaign, and is a voter in its last committed
-// configuration or in a later one.
+// Returns true if all of these conditions hold:
+// - This node has log entry 1, which bootstraps the cluster.
+// - Campaigning is not disabled (see Core::may_campaign()).
+// - This node is a voter in its last committed configuration or in a later one.
 [[nodiscard]] bool may_lead(const CoreState& state);
 
 // Returns true if this follower has heard from its leader, or this leader from a quorum, within the election
 // timeout. While the lease holds, the node ignores pre-vote requests, and ignores vote requests for a newer
 // term unless they are part of a leadership transfer.
 [[nodiscard]] bool lease_holds(const CoreState& state);
-// Returns true if any change to the log, term or vote is not stored yet. Such a node does not start a
-// pre-vote: with a hanging disk it could win the pre-vote and depose the leader, but never request votes
-// (docs/consensus.md, C11).
+// Returns true if any change to the log, term or vote is not stored yet. A node with such a change does not
+// start a pre-vote, because its disk may be hanging. If it won the pre-vote, it would increment its term in
+// memory, and the higher term could spread and depose the leader. But the node could not take over, because
+// it requests votes only after it has stored the new term (docs/consensus.md, C11).
 [[nodiscard]] bool disk_is_behind(const CoreState& state);
 
 // Advances the election timer. Called on every tick in all roles except leader.

@@ -14,12 +14,12 @@ namespace parley::service {
 
 class TypingLimiter {
  public:
-  // The period over which notices are counted. A client calls SendTyping every 3 seconds while its user
-  // types. The window is shorter than that, so that a call which follows a delayed call is not dropped as a
-  // repetition.
+  // The period over which notices are counted. Within this window, a second notice from the same account for
+  // the same conversation and thread is dropped. A client calls SendTyping every 3 seconds while its user
+  // types, but if one call is delayed, the next call arrives less than 3 seconds after it. The window is
+  // shorter than 3 seconds so that this next call is not dropped.
   static constexpr std::chrono::seconds kWindow{2};
-  // The most notices that are admitted within one window. An account also gets only one notice per window for
-  // the same conversation and thread.
+  // The most notices that are admitted within one window: from one account, and from all accounts together.
   static constexpr std::size_t kMaxPerAccount = 4;
   static constexpr std::size_t kMaxPerNode = 500;
 

@@ -14,8 +14,9 @@ std::optional<SendBudget> SendBudgetTable::after_one_write(BudgetOwner owner, co
   const std::int64_t capacity = limit.burst * kCreditPerWrite;
   std::int64_t credit = capacity;  // An owner without a row has a full bucket.
   if (const auto stored = sql_.first<SendBudget>("SELECT * FROM send_budget WHERE subject = ?", owner)) {
-    // Even the lowest rate fills the bucket within `capacity` milliseconds. Capping the elapsed time at that
-    // value keeps the multiplication below from overflowing.
+    // Cap the elapsed time, so that the multiplication below cannot overflow. The cap does not change the
+    // result: even the lowest rate adds one credit per millisecond, so the bucket is always full after
+    // `capacity` milliseconds.
     const std::int64_t elapsed_ms = std::min(now_ms - stored->at_ms, capacity);
     credit = std::min(capacity, stored->credit + elapsed_ms * limit.per_minute);
   }
