@@ -36,8 +36,8 @@ struct PruneResult {
 
 // Deletes the backups in `ownership` that `policy` does not keep. `verified_name` is the backup that the
 // caller has just written and verified, if any. If the repository does not list that backup, the call fails
-// and deletes nothing. The backups' order is that of their log positions. These backups are kept regardless
-// of the policy:
+// and deletes nothing. A backup counts as newer than another if its log position is higher. The following
+// backups are kept regardless of the policy:
 // - the newest backup, and the backup `verified_name`;
 // - the newest backup that lacks no blob;
 // - the predecessors' backups that `protection` names.

@@ -134,8 +134,9 @@ wal::DiskResult<void> Journal::restore(const Blob& blob) const {
     return (*file)->write_at(0, blob.data.view());
   }
   // The blob's file is missing, cannot be opened or has an unusable size, so write a new file and rename it
-  // into place. Sync the new file first, because the rename could replace a synced file that WriteQueue is
-  // creating concurrently. The sync is skipped for a missing file at startup, when nothing else writes.
+  // into place. Sync the new file before the rename. WriteQueue may create and sync a file for the same blob
+  // at the same time, and the rename must not replace that durable copy with one that a crash could lose. The
+  // sync is skipped for a missing file at startup, when nothing else writes.
   const bool replaces_nothing = is_starting_ && !file && file.error().errno_value == ENOENT;
   return blob_files_.write_for_journal(
       blob, number_, replaces_nothing ? BlobFiles::Sync::none : BlobFiles::Sync::before_rename);

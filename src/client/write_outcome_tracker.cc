@@ -18,8 +18,8 @@ bool is_retryable(const AttemptError& attempt) {
     case unknown:
       return true;
     case resource_exhausted:
-      // Overload is temporary. An error that names a field is about the request itself, and a full disk stays
-      // full until someone frees space, so neither is retried.
+      // Retry if the cause is overload, which is temporary. Two other causes are not retried: an error that
+      // names a field is about the request itself, and a full disk stays full until someone frees space.
       return attempt.delivery == Delivery::answered && attempt.error.field.empty() &&
              attempt.error.reason != "DISK_FULL";
     default:
@@ -27,17 +27,18 @@ bool is_retryable(const AttemptError& attempt) {
   }
 }
 
-// Returns true if the log rejected the id as forgotten only because this call generated it with a clock that
-// is far behind. Such a write was certainly not executed, so it is safe to retry under a new id.
+// Returns true if the log rejected the request id as forgotten only because this client generated the id with
+// a clock that is far behind. Such a write was certainly not executed, so it is safe to retry under a new id.
 //
-// The id is new, so only this call can have used it. However, a node can forward a write twice, for example
-// after a change of leader. An executed write can then be rejected too:
+// The id was generated for this API call, so no earlier call can have executed the write. That leaves one
+// case to exclude. A node can forward one attempt twice, for example after a change of leader, and the write
+// can then be both executed and rejected:
 // 1. The first copy is executed. Its stored result would normally answer the second copy, because results are
 //    kept for 24 hours of cluster time, and are looked up before any refusal.
 // 2. The number of stored results is at its limit, and this result has the oldest id, so it is dropped.
 // 3. The second copy is rejected as forgotten.
-// So a node that may have forwarded two copies clears `error.position`. is_final() is then false, and this
-// function returns false.
+// A node that may have forwarded two copies therefore marks the rejection as not final, by clearing
+// `error.position`. This function returns true only for a final rejection.
 bool WriteOutcomeTracker::was_too_old_when_generated(const base::Error& error) const {
   return own_id_unix_ms_ && error.reason == "REQUEST_ID_FORGOTTEN" && error.is_final() &&
          *own_id_unix_ms_ < error.server_time_unix_ms - base::kStoredResultLifetime_ms;
@@ -82,18 +83,20 @@ RetryDecision WriteOutcomeTracker::on_error(const AttemptError& attempt) {
     id_was_changed_ = true;
     return RetryDecision::retry_with_new_id;
   }
-  // A wrong password leaves no stored result, so a retry could not settle an unknown outcome, and would count
-  // as another failed login. REQUEST_ID_REUSED is included because a repeated CreateAccount reports a wrong
-  // password with that reason.
+  // Stop after a final error, and also after a wrong password. A wrong password leaves no stored result, so a
+  // retry could not settle an unknown outcome, and would count as another failed login. REQUEST_ID_REUSED can
+  // mean a wrong password too: a repeated CreateAccount gets that reason if its password does not match the
+  // account that the first request created.
   if (error.is_final() || error.reason == "WRONG_PASSWORD" || error.reason == "REQUEST_ID_REUSED") {
     return RetryDecision::stop;
   }
   if (is_retryable(attempt)) {
     return RetryDecision::retry;
   }
-  // An error of this kind normally ends the call. But if the write's outcome is unknown, an earlier attempt
-  // may still be in flight, and a retry may return the write's final result. So retry in that case, unless
-  // the error did not come from a Parley node, because a retry would then not help.
+  // An error that is not retryable normally ends the call. But if the write's outcome is unknown, an earlier
+  // attempt may still be in flight, and a retry may return the write's final result. So retry in that case,
+  // provided that the error came from a Parley node. A retry would not help with an error from any other
+  // source.
   return unknown_ && attempt.delivery == Delivery::answered ? RetryDecision::retry : RetryDecision::stop;
 }
 

@@ -20,8 +20,9 @@ enum class Format : std::uint8_t { slack, mattermost, parley };
 // archive has no export.
 [[nodiscard]] std::string default_source_name(const Archive& archive);
 
-// Reads the archive's export into `history`, and returns its format. The export may be up to eight folders
-// deep. The export nearest to the top is used, and several at that depth are an error.
+// Reads the archive's export into `history`, and returns its format. The export may be in a subfolder of the
+// archive, up to eight levels down. If the archive contains several exports, the one nearest to the top is
+// used. The function fails if two are equally near.
 [[nodiscard]] Result<Format> read_export(const Archive& archive, History& history);
 
 }  // namespace parley::importer

@@ -1,5 +1,5 @@
 // Tests `parley open`: which node's web app it chooses, with or without a login, and when it starts a
-// browser. It also tests two explanations of why the CLI cannot connect.
+// browser. This file also tests two error messages that the CLI prints when it cannot connect.
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>

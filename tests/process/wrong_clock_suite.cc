@@ -62,7 +62,8 @@ class WrongClockSuite : public ::testing::TestWithParam<hours> {
   }
 
   // Checks, through each node in turn, that a client with a correct clock is unaffected. The sends continue
-  // for 200 ms at each node, which is longer than a leader needs to read its clock again.
+  // for 200 ms at each node. A leader reads its wall clock once per tick, so 200 ms is long enough for a jump
+  // of that clock to take effect.
   void expect_clients_unaffected() {
     for (const int node : cluster_.ids()) {
       SCOPED_TRACE(fmt::format("node {}", node));
@@ -181,7 +182,8 @@ TEST_P(WrongClockSuite, J16_ToleratesFollowerClockJump) {
 
 // After the leader's wall clock jumps, the leader must still reconnect to a restarted follower. The jump must
 // therefore not delay the timer with which the leader retries. On a busy machine, a node with a correct clock
-// may become leader meanwhile. Such an attempt has not tested the wrong clock, so it is repeated.
+// may become leader during the test. The wrong clock has then not been tested, so the test repeats its steps,
+// for at most five attempts.
 TEST_P(WrongClockSuite, J16_LeaderReconnectsToRestartedFollowerAfterClockJump) {
   cluster_.start_all();
   cluster_.wait_for_leader();

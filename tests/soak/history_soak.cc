@@ -115,8 +115,9 @@ class HistorySoak : public ::testing::Test {
     const auto kind = below(6) > 1    ? MembershipChange::none
                       : below(2) == 0 ? MembershipChange::disk_lost
                                       : MembershipChange::removed_and_joined;
-    // Spare node 1 during a membership change, because admin operations and joining nodes go to it. Only
-    // nodes 4 and 5, which are not initial nodes, are ever removed.
+    // The first two nodes in `nodes` get this round's faults. In a round with a membership change, move node
+    // 1 to the end, because admin operations and joining nodes must be able to reach it. Only nodes 4 and 5,
+    // which are not initial nodes, are ever removed.
     if (kind != MembershipChange::none) {
       std::ranges::iter_swap(std::ranges::find(nodes, 1), nodes.end() - 1);
     }

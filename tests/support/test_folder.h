@@ -1,5 +1,5 @@
-// TestFolder is a temporary folder for one test. It stops the test program if the folder cannot be created,
-// so it can be a plain member of a fixture.
+// TestFolder is a temporary folder for one test. It stops the test program if the folder cannot be created. A
+// test therefore has no error to check, and can declare a TestFolder as a plain member of a fixture.
 #pragma once
 
 #include <string>

@@ -13,8 +13,9 @@ namespace parley::chat {
 [[nodiscard]] std::string join_file_names(const std::vector<File>& files);
 
 // Replaces the name of file `deleted` with "(file deleted)" in a message's body, if that body looks like the
-// generated list of file names (see join_file_names()). The caller must rule out text that the author typed.
-// `files` are the message's files before the deletion.
+// generated list of file names (see join_file_names()). Text that the author typed can look the same, so the
+// caller must check that the body was generated before it uses the result. `files` are the message's files
+// before the deletion.
 [[nodiscard]] std::string without_file_name(const std::string& body, std::vector<File> files, FileId deleted);
 
 }  // namespace parley::chat

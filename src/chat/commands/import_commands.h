@@ -61,9 +61,10 @@ struct ImportAccount {
   }
 };
 
-// Locks a conversation, so that only an import can add messages to it. If the key is new, the command creates
-// the conversation, or takes over one with the same name or accounts if can_be_taken_over() allows that. The
-// result's `room` is the conversation's id.
+// Locks a conversation, so that only an import can add messages to it. If the import key `key` is not stored
+// yet, the command looks for an existing conversation with the same room name or the same accounts. It uses
+// that conversation if ImportTarget::can_be_taken_over() allows it, and is refused otherwise. If no such
+// conversation exists, the command creates one. The result's `room` is the conversation's id.
 struct LockForImport {
   static constexpr std::uint32_t kNumber = 62;
   static constexpr StateFormat kSinceFormat = StateFormat::eighth;
@@ -178,9 +179,10 @@ struct ImportMessage {
 
   std::string key;
   std::uint32_t fingerprint = 0;
-  // The first conversation that was imported from this message's source conversation. The keys of all
-  // messages of that source conversation are stored under this id. It differs from `conversation` if later
-  // messages go into a separate read-only room.
+  // One source conversation can be imported into several conversations: the first one, and archives
+  // (read-only rooms) for messages that cannot be added to it. `scope` is the id of the first one. The import
+  // keys of all the source conversation's messages are stored under this id. It differs from `conversation`
+  // if this message goes into such an archive.
   ConversationId scope;
   // If not empty, the command is refused unless the message with this key has been imported. That keeps the
   // messages in order if a change of leader drops or reorders commands.

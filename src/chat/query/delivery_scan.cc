@@ -298,8 +298,8 @@ class SendTimeSpan {
   std::int64_t highest_ms_ = std::numeric_limits<std::int64_t>::min();
 };
 
-// Examines the sends and edits in (after, result.through]. Fills in the result's notices and its count, and
-// lowers `result.through` if the scan reaches a limit.
+// Examines the sends and edits in (after, result.through]. Fills in `result.notices` and
+// `result.message_count`, and lowers `result.through` if the scan reaches a limit.
 void collect_notices(Store& store, Position after, const ScanLimits& limits, ScanResult& result) {
   // Read one row more than the limit allows. The position of the extra row shows where the next scan must
   // begin.

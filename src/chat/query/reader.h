@@ -43,8 +43,9 @@ struct SessionInfo {
   bool was_renewed = false;
   StateFormat format = StateFormat::first;  // The state format of the read snapshot.
 };
-// The data that is needed to verify a password. Argon2id takes tens of milliseconds, so the verification must
-// happen outside any read snapshot.
+// The data that is needed to verify a password. Argon2id takes tens of milliseconds, and a read snapshot must
+// be brief. The caller therefore takes this copy of the data, and verifies the password outside any read
+// snapshot.
 struct Credentials {
   Account account;
   std::string password_hash;
@@ -80,7 +81,8 @@ struct MessageQuery {
   MessageId thread;
   bool hide_thread_replies = false;  // Leaves out thread-only replies.
   // If present, replaces `beyond`: the first page starts at the first message that was sent at or after this
-  // time, or with `newest_first` at the last message before it. Ignored for the inbox.
+  // time. With `newest_first`, it starts at the last message before this time. Ignored if the query selects
+  // the inbox.
   std::optional<std::int64_t> start_at_unix_ms;
   bool include_joins = false;
   bool preview = false;              // Lets a non-member read an open room that does not hide its past.
@@ -158,7 +160,7 @@ class Reader {
                                                      const PageRequest& page);
   [[nodiscard]] base::Result<MessagePage> messages(AccountId caller, const MessageQuery& query);
   // Like messages(), but passes the messages to `writer` and leaves the result's `items` empty. This is much
-  // faster for messages that were listed recently.
+  // faster for messages that were listed recently, because the Reader caches their encoded form.
   [[nodiscard]] base::Result<MessagePage> write_messages(AccountId caller, const MessageQuery& query,
                                                          MessagePageWriter& writer);
   [[nodiscard]] base::Result<Page<ConversationSummary>> conversations(AccountId caller,
@@ -281,7 +283,7 @@ class Reader {
   [[nodiscard]] base::Result<std::optional<LoginTicket>> login_ticket(const TicketHash& hash);
   [[nodiscard]] base::Result<std::optional<SessionLogin>> session_login(const SessionHash& hash);
 
-  // The queries with which the leader delivers pushes and calls hooks (docs/delivery.md).
+  // The queries that the leader uses to deliver pushes and to call hooks (docs/delivery.md).
   //
   // Finds the subscriptions and hooks that must be notified of the sends and edits in a range of positions.
   [[nodiscard]] base::Result<ScanResult> scan(const ScanRequest& request);

@@ -2,7 +2,8 @@
 // It sends messages, marks messages as read, and fetches the history and the bots' slash commands, in the
 // order of the requests.
 //
-// Call its methods on the main thread. The callbacks are posted to the mailbox, so they also run there.
+// Call its methods on the main thread. The callbacks also run on the main thread, because the worker posts
+// them to a Mailbox, which is that thread's task queue.
 #pragma once
 
 #include <condition_variable>

@@ -110,7 +110,8 @@ ExitCode print_message_link(RpcHelper& rpc, const EditAndSearchArgs& args) {
 
 // Restores the quotes that the shell removed from search terms such as "a phrase" and in:"a room". An
 // argument that contains a space gets quotes. However, an argument that already contains quotes or search
-// operators is taken to be a complete query, and is returned unchanged.
+// operators is taken to be a complete query, and is returned unchanged. An `in:` at the very start does not
+// count as such an operator: the quotes go after it.
 std::string restore_quotes(const std::string& word) {
   const bool is_room_filter = word.starts_with("in:");
   const std::string text = word.substr(is_room_filter ? 3 : 0);

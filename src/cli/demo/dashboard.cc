@@ -201,8 +201,9 @@ std::vector<StyledLine> lay_out(const Dashboard& dashboard, const ScreenSize& si
   // have a fixed height. The bars and the timeline share the remaining rows.
   const std::size_t fixed = 3 + dashboard.rows.size() + 4 + 2 + keys.size();
   std::size_t flexible_rows = size.rows > fixed ? size.rows - fixed : 0;
-  // If rows are scarce, drop the blank lines between the blocks first, starting from the bottom. The upper
-  // blocks then stay in place when a node is added.
+  // If rows are scarce, drop the blank lines between the blocks first, starting from the bottom. When a new
+  // node takes one more row in the table, the lowest blank line is thus the first to go, and the upper blocks
+  // stay in place.
   const std::size_t blanks =
       std::min<std::size_t>(flexible_rows > kMinFlexibleRows ? flexible_rows - kMinFlexibleRows : 0, 3);
   flexible_rows -= blanks;

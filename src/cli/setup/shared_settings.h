@@ -34,8 +34,8 @@ struct SharedSettings {
   // The values of those settings in kSharedKeys that are set. There are two further keys: `join` lists the
   // members' peer addresses, and `redirect-http` is a port or "off".
   SettingValues values;
-  // The contents of the key and certificate files that the settings name. Each is stored under the key of its
-  // setting, such as "backup-key-file". kSharedFiles lists these settings.
+  // Some settings, which kSharedFiles lists, give the path of a secret or certificate file. This maps the
+  // name of each such setting, such as "backup-key-file", to the contents of its file.
   SettingValues files;
   bool operator==(const SharedSettings&) const = default;
 };

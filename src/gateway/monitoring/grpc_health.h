@@ -1,5 +1,6 @@
 // GrpcHealth implements the gRPC health checking protocol (grpc.health.v1). It reports the same readiness as
-// /readyz. It must outlive the connections that carry its watches. Used only on the network thread.
+// /readyz. It must outlive the connections that carry streams of that protocol's Watch method. Used only on
+// the network thread.
 #pragma once
 
 #include <cstddef>

@@ -50,11 +50,12 @@ Status MemberWriter::write(const Placement::Part& part) {
   if (!people) {
     return std::unexpected(people.error());
   }
-  // A room that is private or hides its past gets new members only while its import is unfinished, and only
-  // if it has no message newer than this export's. Otherwise the new members could read messages that were
-  // not meant for them. Such messages come from a newer export, or were written in Parley after the import. A
-  // locked room's import is unfinished. An unlocked room's import is unfinished only if the room is not in
-  // use (see ImportTarget) and none of the exported members has been added yet.
+  // In a room that is private or hides its past, new members could read messages that were not meant for
+  // them. Such a room therefore gets new members only if both of these conditions hold:
+  // - The room has no message that is newer than the newest one in this export. A newer message comes from a
+  //   newer export, or was written in Parley after the import.
+  // - The room's import is unfinished. That is always so for a locked room. For an unlocked room, it is so
+  //   only if the room is not in use (see ImportTarget) and none of the exported members has been added yet.
   const bool has_newer_messages = part.target.newest_message_unix_ms > newest_message_unix_ms_;
   const bool is_unfinished =
       part.target.is_locked || (!part.target.is_in_use && people->size() == current.size());
@@ -99,11 +100,13 @@ Result<std::vector<PersonId>> MemberWriter::not_yet_added(const std::vector<Pers
   return people;
 }
 
-// Returns the id up to which the room's messages are hidden from `person`. This is the greater of two ids:
-// - The id just before the first message that the person may see. This also covers messages from an earlier
-//   import that the source chat has erased since.
-// - The id of the last message that the person may not see. If an older export is imported after a newer one,
-//   such messages get higher ids than the visible ones.
+// Returns the id up to which the room's messages are hidden from `person`. The export has a last message that
+// the person may not see, followed by a first message that the person may see. The two usually have no other
+// message between them in the room, but there are exceptions. The result is therefore the greater of two ids:
+// - The id just before the first visible message. An earlier import may have put messages between the two
+//   that the source chat has erased since, and this id hides them too.
+// - The id of the last hidden message. This id is the greater one if an older export is imported after a
+//   newer one, because the older, hidden messages are then appended after the visible ones.
 Result<chat::MessageId> MemberWriter::hidden_up_to(PersonId person) {
   const auto bound = conversation_.visible_after.find(person);
   if (bound == conversation_.visible_after.end()) {

@@ -7,8 +7,8 @@
 // both believe that they are responsible cannot both advance the work. Records are never deleted, and a
 // cluster holds at most 1,024 of them, so a task uses a fixed set of names.
 //
-// Thread-safe. The methods that return a Result block, so they must not be called on a thread that serves
-// clients or runs consensus. They return an error at once when the node shuts down.
+// Thread-safe. Every method that returns a Result is blocking, so it must not be called on a thread that
+// serves clients or runs consensus. These methods return an error at once when the node shuts down.
 #pragma once
 
 #include <chrono>

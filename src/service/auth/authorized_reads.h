@@ -2,8 +2,8 @@
 // admin rights are checked in the same read snapshot as the query runs in, so they cannot change between the
 // check and the query.
 //
-// Unless stated otherwise, a function that fails ends the call and does not run its callback. The functions
-// may be called on any thread. Internal to src/service.
+// Unless stated otherwise, each function handles a failure by ending the API call with an error. The
+// function's callback then does not run. The functions may be called on any thread. Internal to src/service.
 #pragma once
 
 #include <functional>
@@ -19,8 +19,9 @@ using SessionQuery = std::move_only_function<void(chat::Reader& reader, const ch
 // state without a read barrier. A session that is missing from that state is looked up again after a barrier,
 // and is refused only if it is still missing.
 void read_as_session(const CallBasePtr& call, bool stale, SessionQuery query);
-// Like read_as_session(), but without the ReadThrottle, and for a stream or a download, which has no call to
-// fail. Errors are passed to `on_error` instead.
+// Like read_as_session(), but for a stream or a download. These have no call object on which to report an
+// error, so errors are passed to `on_error`. Unlike read_as_session(), this function bypasses the
+// ReadThrottle, which limits each session's concurrent reads.
 void read_with_session(Service::State& service, const chat::SessionHash& session, node::Deadline deadline,
                        bool stale, SessionQuery query, std::move_only_function<void(base::Error)> on_error);
 

@@ -103,10 +103,12 @@ void respond_with_results(const BatchSend& batch) {
   call->succeed();
 }
 
-// Returns the index after the last message of the group that begins at `first`. Until `in_groups_until`, a
-// SendMessages call submits its messages one group at a time, so that another session's write does not wait
-// behind all of them. The node's concurrent SendMessages calls divide kSharedMessages and kSharedBytes
-// equally among their groups. A group always has at least one message.
+// Returns the index after the last message of the group that begins at `first`. Until the time
+// `in_groups_until`, a SendMessages call submits its messages one group at a time, so that another session's
+// write does not wait behind all of them.
+//
+// A group ends once it reaches kSharedMessages or kSharedBytes, each divided by the number of SendMessages
+// calls in progress on this node. A group always has at least one message.
 std::size_t end_of_group(const BatchSend& batch, std::size_t first) {
   constexpr std::size_t kSharedMessages = 32;
   constexpr std::size_t kSharedBytes = 8UL * 1024;

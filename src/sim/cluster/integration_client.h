@@ -54,8 +54,8 @@ class IntegrationClient final : public SequentialClient {
   void change_hooks();
   void post();
   void repeat_post();
-  // Sends `post` with a new request id for each attempt. That imitates a hook's sender that retries, because
-  // a node generates a new request id for each HTTP request.
+  // Sends `post` with a new request id for each attempt. That imitates a program that retries its HTTP
+  // request to an incoming hook: a node generates a new request id for each of those requests.
   void send_post(const chat::PostHookMessage& post, chat::Verdict expected);
   void subscribe();
   void change_subscription();

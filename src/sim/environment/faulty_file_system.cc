@@ -478,7 +478,8 @@ void FaultyFileSystem::put_sector(std::string& content, std::uint64_t sector, st
 }
 
 // Makes a random subset of the unsynced sectors durable, and marks all sectors clean. Leaves `cached`
-// unchanged, so after a failed sync reads still return all the data until the next power failure.
+// unchanged. After a sync has failed, a read therefore still returns all the data until the next power
+// failure.
 void FaultyFileSystem::lose_unsynced(Inode& inode) {
   std::map<std::uint64_t, std::vector<std::string_view>> older;  // By sector, newest version first.
   for (const OldSector& old : std::views::reverse(inode.older)) {

@@ -130,11 +130,11 @@ TEST_F(WatchTest, ResumesFromStateOfRestartedNode) {
   EXPECT_EQ(resumed->resyncs(), 0);
 }
 
-// The restarted node cannot open its state at first. The test sets a low limit on unapplied bytes, so that
-// Raft passes only the first few log entries to the applier during that time. When the node finally opens the
-// state, the state already contains the effects of many later entries. The applier therefore skips those
-// entries, and their events never enter the event ring. The watch must replay these events from the state
-// instead.
+// The test restarts a node whose state already contains 30 messages, and keeps the node from opening that
+// state at first. A low limit on unapplied bytes makes Raft pass only the first few log entries to the
+// applier during that time. When the node finally opens the state, the state already contains the effects of
+// many later entries. The applier therefore skips the later entries, and their events never enter the event
+// ring. A watch must replay these events from the state instead.
 TEST_F(WatchTest, ReplaysEventsFromStateThatWasOpenedLate) {
   start_cluster(1, [](ReplicaOptions& options) {
     options.limits.flow.max_unapplied_bytes = 1000;

@@ -79,8 +79,8 @@ FaultyProxy::FaultyProxy(ProxyRoute route) : route_(std::move(route)), address_(
   address_.port = port_;
 }
 
-// Runs on the proxy's thread, because a socket belongs to the network namespace of the thread that creates
-// it.
+// A socket belongs to the network namespace of the thread that creates it, so this function moves the calling
+// thread into the route's namespace, if there is one. It must therefore run on the proxy's own thread.
 std::uint16_t FaultyProxy::listen() {
   if (!route_.network_namespace.empty()) {
     enter_namespace(route_.network_namespace);

@@ -1,6 +1,6 @@
 // SendBudgetTable enforces the rate limits. It holds a token bucket, called a send budget, for each account
-// and each incoming hook that has sent under a limit. The buckets are replicated and refill in cluster time,
-// so a limit holds across all nodes and across changes of leader.
+// and each incoming hook that has sent something while a rate limit applied to it. The buckets are replicated
+// and refill in cluster time, so a limit holds across all nodes and across changes of leader.
 //
 // The table exists from state format 7 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
