@@ -1,5 +1,5 @@
-// The text of --help. The man pages, the shell completions and the reference pages are generated from this
-// text, so their scripts depend on its layout.
+// The text of --help. Scripts parse this text to generate the man pages, the shell completions and the
+// reference pages, so those scripts depend on the text's layout.
 #pragma once
 
 #include <string>

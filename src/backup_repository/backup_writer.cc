@@ -200,8 +200,9 @@ class BackupWriter {
     return write_object(blob.id, *contents, Compression::none);
   }
 
-  // An index ends after an id whose last ten bits are zero, so it has 1,024 entries on average. Because the
-  // ends depend only on the ids, a new blob normally changes just one index, and backups share the others.
+  // A backup lists its blob ids in a series of indexes. An id whose last ten bits are zero closes the current
+  // index, so an index has 1,024 entries on average. These boundaries depend only on the ids. A new blob
+  // therefore normally changes just one index, and consecutive backups share the other indexes.
   Result<void> add_to_index(const ObjectId& id) {
     constexpr std::size_t kMaxIndexEntries = 16'384;
     open_index_.push_back(id);
@@ -221,8 +222,9 @@ class BackupWriter {
   }
 
   // If this backup did no full check but found damage, requests a full check, because one damaged object
-  // suggests that there are more. After a full check, clears the request only if no damaged object remains. A
-  // backup without a full check would trust such an object, because its size is right.
+  // suggests that there are more. After a full check, clears the request only if no damaged object remains.
+  // The request must otherwise stay, because a backup without a full check compares only the size of most
+  // objects. A later backup would therefore trust a damaged object that has the right size.
   Result<void> update_full_check_request() const {
     if (!is_full_check_) {
       return repaired_objects_ + unrepaired_objects_ > 0 ? repository_.request_full_check() : Result<void>();

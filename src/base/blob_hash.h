@@ -21,8 +21,9 @@ inline constexpr unsigned kBucketCount = 256;
 struct ReferencedBlob {
   BlobHash hash;
   std::uint32_t size_bytes = 0;
-  // True once a majority of the voters, or the file store, has the blob. False while it is being uploaded. In
-  // the list that the scrubber receives, it is also false if the blob belongs only in the file store.
+  // True once a majority of the voters, or the file store, has the blob. False while it is being uploaded.
+  // The list that the scrubber receives is an exception. There the flag is also false for a blob that belongs
+  // only in the file store, so that the scrubber does not fetch that blob to this node's disk.
   bool is_stored = false;
 };
 

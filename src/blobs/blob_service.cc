@@ -92,7 +92,8 @@ ScrubReport BlobService::handle_scrub_request(base::NodeId from, CorrelationId c
 void BlobService::on_report(base::NodeId from, CorrelationId correlation_id, Survey& survey,
                             const ScrubReport& report) {
   // Extend the catch-up survey while a peer that lacks blobs makes progress, which shows as a changed report.
-  // That peer may be fetching the blobs from this node, so this node does not report ready yet.
+  // That peer may be fetching blobs that only this node has. This node must not report ready before the peer
+  // has them, because an operator who sees all nodes ready may wipe this node next.
   if (correlation_id == catch_up_survey_ && report.missing > 0 && survey.reports[from] != report) {
     survey.deadline = env_.now() + kPeerRoundTimeout;
   }

@@ -25,7 +25,7 @@ struct ReplicaLimits {
   // The limit on writes in flight, counting only those that originate at this node. Further writes fail with
   // RESOURCE_EXHAUSTED.
   std::size_t max_writes = 16'384;
-  // The most reads through ChatNode::read() that may be in flight at once. Further reads fail with
+  // The limit on reads in flight that were started with ChatNode::read(). Further reads fail with
   // RESOURCE_EXHAUSTED.
   std::size_t max_reads = 16'384;
   // The most peer messages that may be queued for the core thread. Further messages are dropped.

@@ -15,8 +15,9 @@ namespace parley::parleyd {
 // Returns an error if the node must not start. Otherwise returns `guard` for use by the replica, with
 // `refuses_to_start_after_lost_log` filled in. The caller obtains `guard` from MembershipRecorder.
 //
-// Call this before the replica opens the data folder. The replica enforces the guard too, but by then it has
-// created a log, and --restore refuses a folder that has a log.
+// Call this before the replica opens the data folder. The replica enforces the guard too, but only after it
+// has created a log. That log would keep the operator from restoring a backup of the lost data, because
+// --restore refuses a folder that has a log.
 [[nodiscard]] std::expected<node::BootstrapGuard, std::string> check_for_missing_data(
     wal::FileSystem& files, const Options& options, node::BootstrapGuard guard);
 

@@ -54,9 +54,10 @@ class Stream {
   std::mutex mutex_;  // Held during calls to out_, but never while a subscription is destroyed.
   std::shared_ptr<ReplyStream> out_;  // Null once the stream is finished or closed.
   std::unique_ptr<node::Subscription> subscription_;
-  // Makes send() return without taking mutex_. close() sets this flag before it waits for the mutex. The
-  // mutex is not fair, so a thread that replays many events could otherwise keep the network thread waiting
-  // until the replay ends, which would stall consensus.
+  // While this flag is set, send() returns without taking mutex_. close() sets the flag before it waits for
+  // the mutex. The mutex is not fair, so without the flag, a thread that calls send() for each event of a
+  // long replay could keep close() waiting until the replay ends. Such a wait would stall consensus, because
+  // close() runs on the network thread, which also drives Raft.
   std::atomic<bool> is_closed_ = false;
   const bool is_operator_;
 };

@@ -18,8 +18,8 @@ inline constexpr std::size_t kEncryptionOverheadBytes = 103;
 // and push services need not accept more than 4,096 bytes.
 inline constexpr std::size_t kMaxPlaintextBytes = 4'096 - kEncryptionOverheadBytes;
 
-// The random inputs of one encryption. Using them for a second message breaks the encryption of both, so only
-// tests set them.
+// The random inputs of one encryption. Using the same inputs for a second message breaks the encryption of
+// both messages. encrypt() therefore generates new inputs by default, and only tests supply their own.
 struct EphemeralKeys {
   [[nodiscard]] static EphemeralKeys generate();
 

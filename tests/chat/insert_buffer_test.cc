@@ -61,12 +61,13 @@ TEST_P(InsertBufferTest, BufferingChangesNoResultHashOrRow) {
   EXPECT_EQ(lazy.dump_state(), eager.dump_state());
 }
 
-// The parameter is the limit on stored results. The three values are a limit below the insert buffer's
-// capacity, one above that capacity, and one that the test never reaches.
+// The parameter is the limit on stored results. The first limit is below the insert buffer's capacity, the
+// second is above that capacity, and the third is so high that the test never reaches it.
 INSTANTIATE_TEST_SUITE_P(Kept, InsertBufferTest, ::testing::Values(40, 400, 1'000'000));
 
-// Concurrent clients send request ids that are slightly out of order. The test sends enough messages that the
-// result table clears its filter of recent ids once.
+// The request ids in this test are slightly out of order, like those of concurrent clients. StoredResultTable
+// keeps a Bloom filter of recent request ids, and the test sends enough messages that the table clears this
+// filter once.
 TEST(RecentRequestIds, SendsOutOfOrderNeedFewQueriesAndEveryRetryIsRecognized) {
   constexpr std::size_t kSends = 5'000;
   testing::StatementTracer tracer;

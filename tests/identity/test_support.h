@@ -1,5 +1,5 @@
-// Helpers for the tests of the identity layer. Keys sign with OpenSSL alone, independently of cjose and
-// libcbor.
+// Helpers for the tests of the identity layer. TestKey creates signatures with OpenSSL alone. Its output is
+// therefore independent of cjose and libcbor, the libraries that the code under test uses.
 #pragma once
 
 #include <gtest/gtest.h>

@@ -55,8 +55,8 @@ class MembersSoak : public ::testing::Test {
   }
 
   // Kills three of the five nodes, first the leader and then two at random, and restarts them at the end.
-  // Before the third kill, waits until the leader has demoted the first two, so that the two survivors are a
-  // majority of the three remaining voters.
+  // Before the third kill, waits until the current leader has demoted both dead nodes to learners. Three
+  // voters then remain, so the two that survive the third kill are still a majority.
   void fail_down_to_two() {
     std::vector<int> alive = cluster_.ids();
     std::ranges::shuffle(alive, random_);
@@ -78,8 +78,8 @@ class MembersSoak : public ::testing::Test {
           cluster_.start(node);
         }
       }
-      // Ask a node that was not killed. A restarted node may not have received the demotion yet, and would
-      // then report five voters too early.
+      // Ask a node that was not killed. A restarted node may still have the old configuration, from before
+      // the dead nodes were demoted. It would then report five voters before those nodes are promoted again.
       EXPECT_TRUE(wait_until([&] { return healthy_voters(cluster_, alive.front()).size() == 5; }));
     });
   }

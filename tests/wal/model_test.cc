@@ -52,9 +52,9 @@ class RandomLogRun {
     }
     disk_.clear_faults();
     opened_.emplace(std::move(*opened));
-    // Opening the log can succeed although the injected fault fired. Restart in that case, because a power
-    // failure would have left the disk unusable. If this start injected no fault (`injects` is false),
-    // has_injected() refers to an earlier fault, and is ignored.
+    // Opening the log can succeed although the injected fault fired. Restart in that case, because the fault
+    // may have been a power failure, which leaves the disk unusable. If this start injected no fault
+    // (`injects` is false), has_injected() refers to an earlier fault, and is ignored.
     if (injects && disk_.has_injected()) {
       crash_or_kill();
       return;

@@ -23,9 +23,10 @@ class PageChecksums {
   // returns true.
   [[nodiscard]] bool verify(std::size_t page, std::string_view bytes);
   void invalidate(std::size_t first, std::size_t count);
-  // Whether `bytes` match any recorded checksum. ChecksumVfs calls this on the checksums of SQLite's WAL when
-  // a database page fails verification. A match means that the page is not damaged: another process has
-  // copied it from the WAL.
+  // Whether `bytes` match any recorded checksum. ChecksumVfs keeps a separate PageChecksums for SQLite's WAL,
+  // and calls this method on that object when a database page fails verification. A match means that another
+  // process has copied the page from the WAL into the database. The page is then intact, and only its
+  // recorded checksum is out of date.
   [[nodiscard]] bool matches_any_page(std::string_view bytes);
 
   // Replaces all checksums with saved ones. To save checksums, the caller writes each block from

@@ -167,15 +167,17 @@ CommandResult rebuild_result(const Command& command, const StoredResult& stored,
     rebuild_account(result, stored, accounts);
     // The client may have retried its CreateAccount. Each attempt carries a new token, but only the first
     // attempt's token has a session.
-    // - If the stored session is this command's, the same attempt was proposed twice, and succeeds again.
-    // - Otherwise the node must still open a session for the client, which this verdict signals.
+    // - If the stored session matches this command's token, the same attempt was proposed twice, and succeeds
+    //   again.
+    // - Otherwise this command is a different attempt, and its token has no session. The verdict
+    //   `created_by_earlier_attempt` signals that the node must still open a session for the client.
     if (stored.session != session_prefix_of(command)) {
       result.verdict = Verdict::created_by_earlier_attempt;
     }
   } else if (std::holds_alternative<ResetPassword>(command) ||
              std::holds_alternative<PostHookMessage>(command)) {
-    // `result.account` was set from `stored.owner` above, but for these commands that field identifies a link
-    // or a hook, not an account.
+    // `result.account` was set from `stored.owner` above, but for these commands `stored.owner` identifies a
+    // link or a hook, not an account.
     result.account = {};
   } else if (std::holds_alternative<LogIn>(command) || std::holds_alternative<MakeLink>(command)) {
     rebuild_account(result, stored, accounts);
@@ -322,10 +324,11 @@ void StoredResultTable::erase(const Key& key) {
   StatementRun(erase_, to_sql_blob(key.id.bytes), key.owner.key).execute();
 }
 
-// Returns the keys of the `limit` stored results with the lowest request ids. The buffered rows are flushed
-// to SQLite only if a buffered row could belong in the result. Once the table is full, this function is
-// called for each new result, to find an old result to delete. A flush in each call would defeat the
-// batching.
+// Returns the keys of the `limit` stored results with the lowest request ids.
+//
+// Once the table is full, this function is called for each new stored result, to find an old one to delete.
+// Flushing the buffered rows to SQLite in each call would defeat the batching. So the function flushes them
+// only if a buffered row could be among the `limit` lowest.
 std::vector<StoredResultTable::Key> StoredResultTable::lowest(std::size_t limit) {
   std::vector<Key> keys = lowest_written(limit);
   if (lowest_pending_ && limit > 0 && (keys.size() < limit || keys.back().id >= *lowest_pending_)) {

@@ -1,4 +1,4 @@
-// Finds bots by the names that a user types, and creates them. The commands for bots and those for hooks
+// Creates bots, and finds a bot by the name that a user types. The commands for bots and those for hooks
 // share these steps. On failure, each function prints the error and returns the exit code.
 //
 // Used only on the main thread.

@@ -1,5 +1,5 @@
-// Timeline lists the events of the demo. For each fault it records the longest time during which no write was
-// acknowledged. The caller passes in the time.
+// Timeline lists the events of the demo. For each fault it records the longest period in which no write was
+// acknowledged. Timeline reads no clock: the caller supplies the current time.
 #pragma once
 
 #include <chrono>
@@ -20,8 +20,8 @@ class Timeline {
   explicit Timeline(Time begin) : begin_(begin) {}
 
   void add(TimelineEvent event) { entries_.push_back({.event = std::move(event)}); }
-  // Updates the longest gap after each recent fault. A fault's interval ends at the next fault, or after 20
-  // seconds if no fault has followed.
+  // For each recent fault, recomputes the longest gap in the period that follows the fault. That period ends
+  // at the next fault, or after 20 seconds if no fault has followed.
   void update_gaps(Time now, const GapFunction& longest_gap);
 
   [[nodiscard]] std::vector<TimelineLine> lines() const;

@@ -1,4 +1,5 @@
-// Starts, freezes and reaps child processes by their ids. ChildProcess adds ownership to these functions.
+// Starts, freezes and reaps child processes by their ids. The class ChildProcess wraps these functions in an
+// object that owns one child process.
 //
 // Start children only on the main thread, because the kernel kills a child when the thread that started it
 // exits. Do not use a process id after the child has been reaped, because the kernel may have reused the id.

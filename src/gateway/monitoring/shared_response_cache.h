@@ -1,6 +1,7 @@
 // SharedResponseCache lets all scrapers of /metrics share one response body while the response budget is
-// exhausted. A new body is stored at most once a second. So however many clients request /metrics and never
-// read the response, the memory that they occupy grows by only one body per second. Not thread-safe.
+// exhausted. A new body is stored at most once a second. The memory for unread responses therefore grows by
+// only one body per second, even if many clients request /metrics and never read the response. Not
+// thread-safe.
 #pragma once
 
 #include <chrono>

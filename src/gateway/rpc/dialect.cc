@@ -125,9 +125,9 @@ Response Dialect::unary_error(const base::Error& error) const {
   }
   StreamEnd end = stream_end(error);
   if (protocol_ == Protocol::grpc && error.code == base::Code::unimplemented) {
-    // The server also returns UNIMPLEMENTED if the request uses an unsupported compression, and lists the
-    // supported ones in grpc-accept-encoding. Clients do not look for that header in gRPC's "Trailers-Only"
-    // form, so this response sends its headers and its trailers separately.
+    // One cause of UNIMPLEMENTED is a request that uses an unsupported compression. The response therefore
+    // lists the supported compressions in the header grpc-accept-encoding. Clients do not look for that
+    // header in gRPC's "Trailers-Only" form, so this response sends its headers and its trailers separately.
     Response response = stream_head();
     response.trailers = std::move(end.trailers);
     return response;

@@ -83,8 +83,9 @@ Status Placement::load() {
     if (parts_.empty() && item->fingerprint != command.fingerprint) {
       context_.report.add(Reason::changed_since_import, "the name, topic or settings of " + title_);
     }
-    // The target is missing if the room, or both accounts of a direct conversation, were deleted. Mark such a
-    // part as in use, because the importer adds no messages to a conversation that is in use.
+    // The target is missing if the room, or both accounts of a direct conversation, were deleted. The
+    // importer must not add messages to such a part. It never adds messages to a conversation that is in use,
+    // so set `is_in_use` to get the same effect.
     parts_.push_back(
         {target->value_or(chat::ImportTarget{.id = id, .is_in_use = true}), number, item->is_erased});
   }

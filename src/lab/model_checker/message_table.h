@@ -1,5 +1,5 @@
-// MessageTable numbers the messages that the cores send, and the sets of them, so that the search can handle
-// a node's whole inbox as one integer. Not thread-safe.
+// MessageTable assigns an integer id to each message that the model's Raft cores send, and to each set of
+// such messages. The model checker can thus handle a node's whole inbox as one integer. Not thread-safe.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>

@@ -105,8 +105,8 @@ struct AdminRefused {
   bool operator==(const AdminRefused&) const = default;
 };
 
-// The operation started, but before it finished, the deadline passed, the term changed or this node stopped.
-// It may have taken effect, or may still do so.
+// The operation started, but its result is unknown because the deadline passed, the term changed or this node
+// stopped. The operation may have taken effect, or may still do so.
 struct AdminOutcomeUnknown {
   bool operator==(const AdminOutcomeUnknown&) const = default;
 };

@@ -75,8 +75,8 @@ class WatchSink {
   virtual void on_end(const base::Error& error) = 0;
 };
 
-// Keeps a watch open. After the Subscription is destroyed, its sink receives no more calls. It must not be
-// destroyed from inside a call to that sink.
+// Keeps a watch open. After the Subscription is destroyed, its sink receives no more calls. Do not destroy
+// the Subscription from inside a call to that sink.
 class Subscription {
  public:
   virtual ~Subscription() = default;
@@ -161,10 +161,11 @@ struct NodeStatus {
   std::uint64_t log_entries = 0;
   std::vector<MemberStatus> nodes;
   bool writable = false;
-  // The highest command number that every member has reported to support. Kinds of chat commands are numbered
-  // in the order in which they were introduced. A newer command in the log would stop the members that do not
-  // support it. The value is 0 while the configuration in this node's log does not list this node. It is also
-  // 0 while any other member has sent no Hello since this node started.
+  // Kinds of chat commands are numbered in the order in which they were introduced. This field is the highest
+  // such number that every member has reported to support. A command with a higher number must not enter the
+  // log, because it would stop the members that do not support it. The value is 0 while the configuration in
+  // this node's log does not list this node. It is also 0 while any other member has sent no Hello since this
+  // node started.
   std::uint32_t newest_common_command = 0;
   // The same as `newest_common_command`, except that a member is ignored if it has sent no Hello since this
   // node started.

@@ -38,13 +38,13 @@ class CorePorts : public SnapshotPorts {
   // Called once, when this node's log has lost acknowledged entries and the cluster can do without the node.
   // The node must then restart, and delete its log and state (rule 14).
   virtual void request_wipe_and_rejoin() = 0;
-  // Stores in this node's log how far each member's log was on disk (rule 14). Returns false if the caller
-  // must retry later.
+  // Stores each member's durable position in this node's log (rule 14). That is the position up to which the
+  // member's log is known to be synced. Returns false if the caller must retry later.
   [[nodiscard]] virtual bool record_durable_positions(
       const std::vector<raft::DurablePosition>& positions) = 0;
   virtual void set_peers(std::vector<PeerAddresses> peers) = 0;
-  // Starts reading the announced node addresses from the state. If the read succeeds, the core loop receives
-  // an AnnouncedAddressesRead event.
+  // Each node announces its addresses by writing them to the state (see AddressAnnouncer). This method starts
+  // reading those addresses. If the read succeeds, the core loop receives an AnnouncedAddressesRead event.
   virtual void read_announced_addresses() = 0;
   // Makes `status` available to the node's other threads. `wall_unix_ms` is this node's estimate of the
   // cluster's wall time at the moment `at`.

@@ -45,7 +45,8 @@ class EventRing {
       : max_events_(max_events), max_bytes_(max_bytes), floor_(floor), end_(floor) {}
 
   // Appends `events`, which must be all events after end() up to `applied`. The list may be empty. Drops the
-  // oldest events while the ring exceeds its limits or may still hold erased content.
+  // oldest events while the ring exceeds its limits. If one of `events` reports that an account or messages
+  // were erased, also drops every event up to the last one that might contain the erased content.
   void push(base::Position applied, std::vector<chat::SharedEvent> events);
   // Empties the ring and restarts it after `position`, because the events up to there will never be pushed.
   void skip_to(base::Position position);

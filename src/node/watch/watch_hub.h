@@ -6,7 +6,8 @@
 //   1. If this node lags, the watch waits until the node has applied the watch's start position.
 //   2. Its session is checked.
 //   3. Missed events that the EventRing no longer has are replayed from the state, page by page. The session
-//      is then checked again. If the position is too old to replay, the watch gets one resync notice instead.
+//      is then checked again. If the watch's position is too old to replay from, the watch gets one resync
+//      notice instead.
 //   4. It catches up from the ring.
 //   5. It is live, and receives each new event.
 //
@@ -14,9 +15,9 @@
 // replays events for many watches (node/watch/replay_plan.h), and one pass over the ring lets all of them
 // catch up. The internal queues of watches are bounded, because they hold each watch at most once.
 //
-// Missed events are filtered by current membership. Suppose that a room's members were sent an event, and the
-// watch's account left that room afterwards. The watch then does not get that event, even if the account has
-// rejoined. This holds for events from the state and from the ring (see Departures).
+// Missed events are filtered by the account's current room memberships. Suppose that a room's members were
+// sent an event, and the watch's account left that room afterwards. The watch then does not get that event,
+// even if the account has rejoined. This holds for events from the state and from the ring (see Departures).
 //
 // A watch never misses the end of its session. A session check reads the state as of some position. If the
 // session ended at or before that position, the check detects the end. If the session ends later, an event

@@ -33,7 +33,7 @@ namespace parley::operations {
 struct CaRotationSettings {
   std::shared_ptr<tls::CertificateManager> certificate_manager;  // Null if the node runs without TLS.
   // True if the node also accepts unencrypted connections (the `insecure` setting). Such a node refuses to
-  // start a CA rotation or to receive the new CA.
+  // start a CA rotation or to receive the new CA, because the new CA's key could travel unencrypted.
   bool allows_plaintext = false;
   // Closes or replaces the peer connections that use outdated certificates after the trusted CAs have changed
   // (see gateway::PeerTransport::renew_connections()). Returns true once no such connection remains. Only

@@ -41,8 +41,8 @@ class Interleaver {
     actors_.clear();
   }
 
-  // May let the other functions run. Most pauses are brief, but some are long enough for a whole move of the
-  // files. Outside run(), a pause only advances the time.
+  // May let the other functions run. Most pauses are brief, but some are long enough for another function to
+  // move all files to the file store or back. Outside run(), a pause only advances the time.
   void pause() {
     ++time_;
     if (!actors_.empty() && one_in(3)) {

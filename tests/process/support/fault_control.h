@@ -24,7 +24,7 @@ struct FaultControl {
   std::atomic<LogSync> log_sync;
   std::atomic<std::uint32_t> is_stalled;  // Nonzero if a sync has blocked since `log_sync` was last set.
   // Added to the wall clock and the monotonic clocks, as if this much time had passed. It must never
-  // decrease. tests/support/purging.py depends on this field's offset.
+  // decrease. tests/support/purging.py depends on this field's byte offset within the struct.
   std::atomic<std::int64_t> skipped_ms;
 };
 

@@ -1,5 +1,6 @@
 // Helpers that change a cluster's membership as an operator would, and check the result. Call them only on
-// the test's main thread, because they start nodes.
+// the test's main thread. They start nodes, and the kernel kills a node when the thread that started it
+// exits.
 #pragma once
 
 #include <chrono>
@@ -24,8 +25,8 @@ void wipe_and_restart(Cluster& cluster, int node);
 
 // Runs `parley cluster <words>` through the admin socket of `node`, and retries for up to a minute while the
 // command fails. The command must succeed and print `expected_output`. However, an attempt with an unknown
-// outcome may already have added or removed the node. A later attempt may then fail with an error that says
-// so, and that counts as success.
+// outcome may already have added or removed the node that `words` names. A later attempt then fails with "is
+// already a member" or "is not a member", and this function treats that error as success.
 void run_admin_operation(const Cluster& cluster, int node, std::vector<std::string> words,
                          const std::string& expected_output);
 
