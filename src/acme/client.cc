@@ -69,8 +69,9 @@ Result<std::string> Client::create_order(const Account& account, const std::stri
   const bool names_replaced = !replaced_id.empty() && !urls->renewal_info.empty();
   auto response =
       post(account, urls->new_order, new_order_payload(domain, names_replaced ? replaced_id : ""));
-  // If the server refuses the order, retry without `replaced_id`. The server refuses that id if, for example,
-  // an abandoned order has already named the same certificate.
+  // `replaced_id` identifies the certificate that this order renews. The server can refuse the order because
+  // of that id, for example if an abandoned order has already named the same certificate. So after a refusal,
+  // retry without the id.
   if (!response && names_replaced && response.error().is_refusal()) {
     response = post(account, urls->new_order, new_order_payload(domain, ""));
   }

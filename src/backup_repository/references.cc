@@ -6,8 +6,9 @@
 namespace parley::backup_repository {
 namespace {
 
-// Collects the ids of the data objects that backups refer to, as far as they fall into one range of ids. It
-// stops reading indexes once the collected ids no longer fit in memory.
+// Collects the ids of the data objects that backups refer to, but keeps only the ids within `range`. The
+// collector stops reading indexes once the collected ids no longer fit in memory. The caller then splits the
+// range, and collects each part separately.
 class ReferenceCollector {
  public:
   ReferenceCollector(const Repository& repository, const ReferenceQuery& query, const IdRange& range)

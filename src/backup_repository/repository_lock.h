@@ -1,6 +1,7 @@
 // RepositoryLock keeps garbage collection from deleting objects that an unfinished backup relies on, also
-// when different clusters share a location. Any number of clusters can hold a write lock at once, but the
-// lock for garbage collection excludes all other locks.
+// when different clusters share a location. There are two kinds of lock. Writing a backup takes a shared lock
+// (LockKind::write), which any number of clusters can hold at once. Garbage collection takes an exclusive
+// lock (LockKind::collect).
 //
 // Each lock is stored as an object in the repository, under "locks/". A process first creates its own lock
 // and then lists the others, so of two processes that start together at least one sees the other. A process

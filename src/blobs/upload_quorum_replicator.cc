@@ -46,8 +46,10 @@ void Replicator::send_pending(base::NodeId to) {
   std::size_t sent_bytes = 0;
   std::size_t travelling_bytes = 0;
   for (auto& [correlation_id, sent] : in_flight) {
-    // The blob may be lost, or the connection may just be slow. To find out, send a small probe on the same
-    // connection. If the probe is answered first, the blob or its response was lost.
+    // If the peer has not responded to a blob after kProbeAfter, the blob may be lost, or the connection may
+    // just be slow. To find out, send a small probe on the same connection, where messages arrive in order.
+    // The peer ignores the probe while it is writing the blob. So if the probe gets a response while the blob
+    // still has none, the blob or its response was lost.
     if (sent.next_probe_at <= now && env_.send(to, {correlation_id, ScrubRequest{}})) {
       sent.next_probe_at = now + kProbeAfter;
     }

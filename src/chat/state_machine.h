@@ -67,10 +67,10 @@ class StateMachine {
   [[nodiscard]] StateResult<void> reassign_to_cluster(const base::ClusterId& cluster_id, Position position);
   // Applies one command. A command that cannot be decoded produces a StateError with `is_newer_format`.
   //
-  // If the disk or SQLite fails in this or another method, all uncommitted changes are rolled back, and
-  // applied() returns to the last committed position. The node then applies the later entries again, on this
-  // object or on a newly opened one. They produce the same results and events, which the caller must not
-  // deliver twice (node/apply/applier.cc).
+  // If the disk or SQLite fails in this or another method, all changes since the last commit() are rolled
+  // back, and the applied position goes back to its value at that commit. The node then applies the
+  // rolled-back entries again, on this object or on a newly opened one. The entries produce the same results
+  // and events as before, which the caller must not deliver twice (node/apply/applier.cc).
   [[nodiscard]] StateResult<AppliedCommand> apply(Position position, const Timestamp& timestamp,
                                                   std::string_view command);
 
@@ -79,20 +79,22 @@ class StateMachine {
   [[nodiscard]] StateResult<void> commit();
   [[nodiscard]] std::uint64_t uncommitted_entries() const;
   // Starts or continues a checkpoint if SQLite's WAL has outgrown StateOptions::checkpoint_wal_size_bytes.
-  // Returns whether this call completed a checkpoint of the whole WAL. Call it right after commit(), when a
-  // pause matters least. The pause is usually short, but can exceed a second if the WAL is very large.
+  // Returns whether this call completed a checkpoint of the whole WAL. The call can block, so make it right
+  // after commit(), when a pause matters least. The pause is usually short, but can exceed a second if the
+  // WAL is very large.
   [[nodiscard]] StateResult<bool> checkpoint_if_due();
-  // Whether a background checkpoint has finished. The caller should then promptly call commit() and
-  // checkpoint_if_due(). That copies the frames written in the meantime while they are still few, and lets
-  // SQLite restart its WAL.
+  // Whether a background checkpoint has finished. If so, the caller should promptly call commit() and then
+  // checkpoint_if_due(), which copies the pages that were added to SQLite's WAL since the background
+  // checkpoint began. The sooner this happens, the fewer pages there are. Once all pages are copied, SQLite
+  // can restart its WAL.
   [[nodiscard]] bool is_background_checkpoint_done() const;
 
   // To remove the remaining bytes of deleted rows from the state's files (docs/purging.md), call
   // clear_some_pages() until it returns true, and then purge_wal() until it returns true.
   //
-  // clear_some_pages() clears the unallocated space in up to `max_pages` pages of the state file, continuing
-  // where its last call stopped. One pass after open() is enough, because checkpoints write only cleared
-  // pages. Does nothing if StateOptions::disk is null.
+  // clear_some_pages() zeroes the unallocated space in up to `max_pages` pages of the state file, continuing
+  // where its last call stopped. It needs to go through the whole file only once after open(), because
+  // checkpoints zero that space in every page that they write. Does nothing if StateOptions::disk is null.
   [[nodiscard]] StateResult<bool> clear_some_pages(std::uint32_t max_pages);
   // Checkpoints SQLite's WAL and discards its contents. Returns false if a reader or an uncommitted entry
   // prevents that for now.

@@ -1,8 +1,11 @@
 // WriteOutcomeTracker derives the outcome of a write from the errors of its attempts, and decides whether to
 // retry (rule 6). It keeps two invariants:
 //
-// 1. Once an attempt's outcome is unknown, a later refusal makes the write's outcome known only if the
-//    log decided that refusal (Error::is_final()), or if the request id belongs to another request.
+// 1. Once an attempt's outcome is unknown, the write's outcome normally stays unknown even if a later attempt
+//    is refused, because the earlier attempt may have taken effect. Only two kinds of refusal make the
+//    write's outcome known:
+//    - The refusal is the result of applying a log entry (Error::is_final()).
+//    - The refusal says that the request id belongs to another request.
 // 2. The request id is replaced only if it is certain that nothing was executed under the old id.
 //
 // Each call has its own instance. Passive and not thread-safe.
@@ -23,9 +26,11 @@ enum class RetryDecision : std::uint8_t {
 
 class WriteOutcomeTracker {
  public:
-  // `previously_unknown` is true if an earlier call with this request id ended as Unknown. If this call
-  // generated the request id itself, `own_id_unix_ms` is the time in that id. It is nullopt if the method has
-  // no request id, or if the caller supplied the id, which then must not be replaced.
+  // `previously_unknown` is true if an earlier API call with this request id ended as Unknown.
+  //
+  // If the client generated the request id for the current API call, `own_id_unix_ms` is the time in that id.
+  // `own_id_unix_ms` is nullopt if the API method takes no request id, or if the application supplied the id.
+  // An id from the application must not be replaced.
   WriteOutcomeTracker(bool previously_unknown, std::optional<std::int64_t> own_id_unix_ms)
       : unknown_(previously_unknown), own_id_unix_ms_(own_id_unix_ms) {}
 

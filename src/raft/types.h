@@ -111,8 +111,8 @@ struct StorageBatch {
   // snapshot's file is already synced. If the log has an entry with the snapshot's last index and term, the
   // entries after that one are kept. Otherwise the whole log is discarded.
   std::optional<CompactionPoint> installed;
-  // If the log already has an entry at the first of these indexes, that entry and all later ones are
-  // replaced.
+  // The entries to append. If the log already has an entry at the index of `entries.front()`, that old entry
+  // and all later ones are discarded first.
   std::vector<Entry> entries;
   bool operator==(const StorageBatch&) const = default;
 };

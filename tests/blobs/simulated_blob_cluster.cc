@@ -73,8 +73,9 @@ void SimulatedNode::run_later(sim::Duration delay, Job job) {
   });
 }
 
-// In a run with faults, jobs finish in any order, and the blob thread learns of their results late. Other
-// calls and crashes can therefore come between the two parts of a job.
+// Runs the two parts of a job: first `work`, and afterwards `then`, which handles the result on the blob
+// thread. In a run with faults, each part starts after a random delay. Jobs therefore finish in any order,
+// and other calls or a crash can happen between `work` and `then`.
 void SimulatedNode::run_job(Job work, Job then) {
   const bool has_faults = cluster_.fault_percent > 0;
   run_later(has_faults ? cluster_.rng.between(1ms, 100ms) : write_delay,

@@ -39,8 +39,9 @@ class Streams : public GatewayFixture {
   }
 };
 
-// The node groups heartbeats by connection. If it did not know the connection of each watch, it would send
-// the heartbeats of all watches in one burst.
+// The node sends periodic heartbeats to each watch. The watches of one connection get their heartbeats
+// together, and each connection has its own schedule. If the node did not know the connection of each watch,
+// all watches would share one schedule, and all their heartbeats would go out in one burst.
 TEST_F(Streams, NodeLearnsTheConnectionOfEachWatch) {
   const User alice = api_.create_account("alice");
   auto first = connect();

@@ -30,8 +30,9 @@ class SwitchableNode : public LocalNode {
   std::atomic<bool> has_majority = false;
 };
 
-// In a rolling restart, the operator stops the next node as soon as the restarted node reports ready. So a
-// node that came back without its log must not be ready until it is a voter again.
+// In a rolling restart, the operator stops the next node as soon as the restarted node reports ready. If the
+// restarted node were not a voter yet, the cluster would then lack two voters at once, and could lose its
+// majority. So a node that came back without its log must not be ready until it is a voter again.
 TEST(Readiness, RequiresBeingVoterExceptInTwoNodeCluster) {
   const TestFolder folder;
   const LocalNode node(folder.path());

@@ -1,6 +1,6 @@
 // Checks that bad input over gRPC is refused with a message that names the limit, and that garbage on any
-// port does no harm. After each test, the fixture checks at every node that two users still see the same
-// accounts, direct messages and unread counts.
+// port does no harm. After each test, the fixture checks at every node that nothing has changed for its two
+// users: each user must see the same accounts, direct messages and unread counts as before.
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>

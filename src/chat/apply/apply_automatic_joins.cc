@@ -1,6 +1,9 @@
-// Applies SetDefaultRoom, and adds accounts to default rooms and to the rooms that their invitations list.
-// Tasks add the accounts in later Sweeps, because each room needs its own event, and a log position can have
-// only one stored event.
+// Applies SetDefaultRoom, and carries out automatic joins. An account automatically joins the default rooms,
+// and any rooms that are listed in its invitation.
+//
+// One command can cause joins in several rooms, and each room needs its own event. But a command can store
+// only one event, at its log position. So the command only queues the joins as a task, and later Sweep
+// commands carry them out.
 #include <algorithm>
 #include <utility>
 

@@ -51,8 +51,9 @@ struct EventRecord {
     std::vector<AccountId> accounts;
   };
   struct ProfilePayload {};
-  // The accounts whose activity a Sweep has changed while it applied deferred changes, or after thread
-  // replies were erased. From format 6 on.
+  // Lists the accounts whose activity items a Sweep may have changed. A Sweep changes such items when it
+  // applies deferred changes, and when it updates a thread's followers after replies were erased. From format
+  // 6 on.
   struct LateActivityPayload {
     RoomId room;  // None if the changes were in several rooms.
     std::vector<AccountId> accounts;

@@ -28,8 +28,9 @@ using ActivityArgsPtr = std::shared_ptr<ActivityArgs>;
 
 ExitCode mark_all_activity_read(RpcHelper& rpc, const ActivityArgs& args) {
   v1::MarkActivityReadRequest request;
-  // Mark items up to the highest possible position. The cluster's current position would change between runs,
-  // and a retry with --request-id must send the same request.
+  // Mark items up to the highest possible position, rather than up to the cluster's current position. If the
+  // user repeats the command with --request-id, the request must be identical, but the current position could
+  // have changed by then.
   request.set_up_to(INT64_MAX);
   request.set_request_id(args.request_id);
   while (true) {

@@ -28,8 +28,8 @@ namespace parley::demo {
 
 class PeerProxies final : public PeerNetwork {
  public:
-  // `nodes` must have their client, http and peer addresses set. Each `advertised_peer` is set to the node's
-  // proxy.
+  // The caller must set the client, http and peer addresses in `nodes`. This function opens a proxy for each
+  // node, and stores the proxy's address as that node's `advertised_peer`.
   [[nodiscard]] static std::expected<std::unique_ptr<PeerProxies>, std::string> open(
       std::vector<NodeAddresses> nodes);
   ~PeerProxies() override;

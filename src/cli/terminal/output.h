@@ -19,8 +19,8 @@ namespace parley::cli {
 void print_line(std::string_view line);
 // Prints "parley: " and `text` as one line to standard error, with control characters escaped.
 void print_diagnostic(std::string_view text);
-// Prints one line to standard error without escaping. Write errors are ignored, because the exit code still
-// reports the result.
+// Prints one line to standard error without escaping. A failure to print is ignored, because the exit code
+// still reports the command's result.
 void print_stderr(std::string_view line);
 // Shows a prompt to a user who types on the terminal, and returns false if that fails. The prompt goes to
 // standard error, or with --json directly to the terminal, because standard error must then hold only JSON.

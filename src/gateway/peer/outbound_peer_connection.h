@@ -2,8 +2,9 @@
 // resulting connection. It connects, performs the TLS handshake if needed, exchanges Hellos, and then sends
 // the messages from its PeerLink's queue.
 //
-// Unless this node requires TLS, the first try uses plaintext frames. Depending on the peer's response, a
-// second try uses TLS, or the gRPC wire of releases 0.1.1 and 0.1.2. Used only on the network thread.
+// One attempt can open two sockets, one after the other. Unless this node requires TLS, the first socket uses
+// plaintext frames. If the peer's response shows that the peer needs TLS, or the gRPC wire of releases 0.1.1
+// and 0.1.2, the attempt connects again with that protocol. Used only on the network thread.
 #pragma once
 
 #include <cstdint>

@@ -15,8 +15,9 @@ namespace {
 constexpr std::size_t kFrameHeaderBytes = 5;  // Four bytes of content length and one byte for the kind.
 // The wire reports that it is full once this many bytes are waiting to be sent.
 constexpr std::size_t kFullWireBytes = 1024UL * 1024;
-// The largest input buffer that is kept once it is empty. Under load, frames often span several reads, so a
-// buffer of ordinary size is worth reusing.
+// The input buffer holds an incomplete frame until the rest of the frame arrives. When the buffer becomes
+// empty, its memory is freed only if its capacity exceeds this limit. Incomplete frames are common under
+// load, so a buffer of ordinary size is worth reusing.
 constexpr std::size_t kMaxRetainedInputBytes = 1024UL * 1024;
 constexpr std::size_t kMaxRefusalBytes = 2'000;
 constexpr std::size_t kMaxHelloBytes = 64UL * 1024;
@@ -150,9 +151,10 @@ void FrameWire::flush() {
   if (close_after_flush_ && socket_ && !socket_->shutdown_send()) {
     end({});
   } else if (std::exchange(was_full_, false)) {
-    // Notify the owner in a later task. The owner reacts by sending more, which schedules another flush() in
-    // the same loop iteration. With a direct call, a long backlog and a fast receiver would keep the loop
-    // from serving any other socket.
+    // Post the notification instead of calling the owner directly. The owner reacts by sending more data.
+    // After a direct call, that data would be flushed in this same loop iteration, and the flush would call
+    // the owner again. If the owner had a long backlog and the receiver were fast, this cycle would keep the
+    // loop from serving any other socket.
     loop_.post([self = shared_from_this()] {
       if (self->owner_ != nullptr) {
         self->owner_->on_writable();
@@ -287,8 +289,8 @@ void FrameWire::on_keepalive_tick() {
   if (has_preface_ && verdict == KeepaliveMonitor::Verdict::send_ping) {
     queue_frame(kPingFrame, {});
   } else if (std::exchange(has_received_data_, false)) {
-    // Send an unsolicited pong while data is arriving. The peer's ping may be queued behind a large backlog,
-    // and the peer would time out before this end reads the ping.
+    // Send an unsolicited pong while data is arriving. The peer's ping may be queued behind a large backlog.
+    // Without this pong, the peer could time out before this end has read and answered the ping.
     queue_frame(kPongFrame, {});
   }
   loop_.post_after(keepalive_.interval(), [weak = weak_from_this()] {

@@ -59,8 +59,9 @@ class Environment {
   // round trip, as not delivered. A call across a partition fails after the call timeout, and its outcome is
   // unknown, unless the environment knows that it has not sent the request.
   virtual void call(ServerId server, Message request, ReplyHandler on_reply) = 0;
-  // A call fails if its reply has not arrived after this time. A protocol that waits for the calls of another
-  // node should derive its waiting time from this value.
+  // A call fails if its reply has not arrived after this time. A node sometimes has to wait until another
+  // node has finished its own calls, for example in an election. A protocol should derive the length of such
+  // a wait from this value.
   [[nodiscard]] virtual Duration call_timeout() const { return kCallTimeout; }
   // Sends a message that needs no reply, and that may be lost.
   virtual void send(ServerId server, Message message) = 0;

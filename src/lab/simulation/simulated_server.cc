@@ -12,8 +12,9 @@ namespace parley::lab {
 namespace {
 
 std::unique_ptr<SQLite::Database> open_memory_database() {
-  // SQLite's memory statistics take a global mutex in every allocation, which would serialise parallel runs.
-  // The call has no effect if the process has already used SQLite, and then only speed suffers.
+  // Turn off SQLite's memory statistics. They take a global mutex in every allocation, which would serialise
+  // parallel runs. If the process has already used SQLite, sqlite3_config() has no effect. The statistics
+  // then stay on, which only costs speed.
   static std::once_flag configured;
   std::call_once(configured, [] { sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); });
   return std::make_unique<SQLite::Database>(":memory:",

@@ -14,7 +14,9 @@ constexpr std::chrono::milliseconds kBusyCopyStepInterval{8};
 // While clients are writing, the copy advances by one page per this interval, which is about 20 MB/s.
 constexpr std::chrono::microseconds kBusyCopyTimePerPage{200};
 // The apply thread must commit its open transaction before it copies more pages, and frequent commits are
-// slow. So each uncommitted entry postpones the copying by this long, up to the transaction's age limit.
+// slow. So each uncommitted entry postpones the next copy step by this long: the busier the node is, the less
+// often the copy forces a commit. The extra delay ends at the latest when the Applier commits anyway, because
+// the transaction has been open for too long (see Applier::transaction_age_limit()).
 constexpr std::chrono::microseconds kCopyDelayPerEntry{250};
 
 }  // namespace

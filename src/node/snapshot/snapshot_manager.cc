@@ -24,9 +24,10 @@ SnapshotManager::SnapshotManager(RaftLog& log, SnapshotPorts& ports, const Apply
       compactor_(retention),
       sender_(ports, first_id),
       purge_timer_(retention.purge_interval, now),
-      // Each purge round starts a new segment, and the next round expires all segments older than that one.
-      // The last round before a restart may have started the segment that is current now. The first round of
-      // this process run therefore expires all segments older than that segment.
+      // Each purge round starts a new log segment. One round later, all entries before that segment expire,
+      // which makes them due for compaction. After a restart, assume that the last round before the restart
+      // started the current segment. The entries before the current segment therefore expire in the first
+      // round of this process run.
       expires_next_(ports.compaction_limit_keeping(1)) {}
 
 void SnapshotManager::tick(const std::optional<raft::BootstrapRecord>& bootstrap, bool may_compact,

@@ -1,9 +1,9 @@
 // SnapshotManager coordinates log compaction with the snapshots that this node sends and installs
 // (docs/protocol.md, rules 7 and 8).
 //
-// It compacts old entries once their effects are synced to the state file, and sends a snapshot to a peer
-// that requests one because it needs compacted entries or its state is unusable. It does not compact while
-// the SnapshotInstaller is switching to a new state.
+// The manager compacts old entries once their effects are synced to the state file, but not while the
+// SnapshotInstaller is switching to a new state. The manager also sends snapshots to peers on request. A peer
+// requests a snapshot if it needs entries that have been compacted, or if its own state is unusable.
 //
 // Passive. Used only on the core thread.
 #pragma once

@@ -129,10 +129,11 @@ bool is_empty_state(const chat::StateOptions& options) {
   return opened && (*opened)->applied().is_none();
 }
 
-// Called if the log has no entries. Any state that is not empty then belongs to a log that was lost, and must
-// not be used, because the entries of the new log may belong to a different history. Depending on `action`,
-// this function returns an error or renames those states. It keeps every state file, because only the lost
-// log recorded which of them was current.
+// Called if the log has no entries. Any state file that is not empty then belongs to a log that was lost, and
+// must not be used, because the entries of the new log may belong to a different history. Depending on
+// `action`, this function either returns an error or renames each such file. The folder can hold several
+// state files, and only the lost log recorded which of them was current. So the function deletes none of
+// them.
 std::expected<void, std::string> handle_lost_log(wal::FileSystem& files, const std::string& path,
                                                  chat::StateOptions state, LostLog action) {
   auto names = files.list(path);
@@ -253,8 +254,8 @@ wal::DiskResult<void> create_marker_file(wal::FileSystem& files, const std::stri
 // therefore repeats it and uses none of the old data.
 wal::DiskResult<void> wipe_data_folder(wal::FileSystem& files, const std::string& path) {
   const std::string log = path + "/log";
-  // Lock the log's folder first, so that nothing is deleted while the process that wrote the marker is still
-  // running.
+  // Lock the log's folder first. A running node holds this lock, so nothing is deleted while the process that
+  // wrote the marker is still running.
   const auto lock = files.lock_folder(log);
   if (!lock) {
     return std::unexpected(lock.error());

@@ -195,8 +195,9 @@ base::Result<base::Position> NodeClusterAccess::write(const Record& record) {
   }
   auto result = propose(record, node_.server_time_unix_ms());
   // A request id contains the time of its creation. After a clock has jumped, the state machine may refuse
-  // that time as too old or too new. Its result then includes an acceptable time, so retry with that. The
-  // write cannot take effect twice, because it is a compare-and-set on the record's version.
+  // the id as too old or too new. The refusal includes a time that the state machine accepts, so retry with a
+  // new id that contains this time. The write cannot take effect twice, because it is a compare-and-set on
+  // the record's version.
   const bool is_forgotten = result && result->verdict == chat::Verdict::request_id_forgotten;
   if (is_forgotten || (result && result->verdict == chat::Verdict::request_id_ahead)) {
     const base::Error first_error = chat::to_error(*result);

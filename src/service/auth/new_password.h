@@ -10,8 +10,8 @@
 
 namespace parley::service {
 
-// Checks the password's length, and rejects a password of at most 20 bytes that the zxcvbn estimator finds
-// easy to guess. A longer password is not estimated.
+// Rejects a password that is too short or too long, or that the strength estimator zxcvbn finds easy to
+// guess. Passwords of more than 20 bytes skip the estimator, because they are assumed not to be common.
 [[nodiscard]] base::Result<void> check_new_password(const std::string& password, std::string_view field);
 
 using PasswordHashCallback = std::move_only_function<void(std::string hash)>;
@@ -19,10 +19,11 @@ using PasswordHashCallback = std::move_only_function<void(std::string hash)>;
 // because applying a command must be fast and must give the same result on every node.
 void hash_password(const CallBasePtr& call, const std::string& password, PasswordHashCallback then);
 
-// Checks whether the state machine would refuse this CreateAccount or ResetPassword command because of its
-// link, the registration setting or the login policy. Fails the call if so, and runs `then` otherwise. An
-// unauthorized request thus costs no hash and no log entry. If `stale` is true, the check first reads the
-// local state without a read barrier, and is repeated after a barrier only if it would refuse the command.
+// Checks whether the state machine would refuse this CreateAccount or ResetPassword command because of the
+// command's invitation or reset link, the registration setting or the login policy. Fails the call if so, and
+// runs `then` otherwise. Handlers call this before hash_password(), so that an unauthorized request costs
+// neither a password hash nor a log entry. If `stale` is true, the check first reads the local state without
+// a read barrier, and is repeated after a barrier only if it would refuse the command.
 void precheck_command(const CallBasePtr& call, chat::Command command, bool stale,
                       std::move_only_function<void()> then);
 

@@ -246,8 +246,8 @@ TEST_F(Erasure, MessageSentWhileTheClockIsBehindDoesNotExpireEarly) {
   finish<SetRetention>(RoomId(), 30U);
   pass_hours(25);
   harness_.timestamp().wall_unix_ms -= kYear_ms;
-  // The cluster would refuse a request id from the wrong clock as too old. So the id gets the time that the
-  // cluster reports to its clients.
+  // The wall clock is now a year behind, and the cluster would refuse a request id with that time as too old.
+  // So the test creates the id from the time that the cluster reports to its clients.
   const RequestKey key{harness_.request_id_at(harness_.apply(Tick{}).server_time_unix_ms)};
   ASSERT_EQ(harness_.apply(SendMessage{key, bob_.principal(), "", {}, "misdated", room_}).verdict,
             Verdict::done);

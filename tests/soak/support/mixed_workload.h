@@ -57,8 +57,12 @@ class MixedWorkload {
   void finish();
   // The next three methods may be called only after finish().
   [[nodiscard]] const std::vector<Operation>& history() const { return history_; }
-  // Describes each failed operation, which history() omits: a failed read, a refused send, a write whose
-  // outcome stayed unknown, or a mark or deletion that was refused without a log position.
+  // Returns a description of each failed operation. history() omits these operations:
+  // - a read that failed
+  // - a send that was refused
+  // - a write whose outcome stayed unknown
+  // - a request to mark or delete messages that was refused, if the refusal names no log position (if it
+  //   names one, the request goes into the history at that position)
   [[nodiscard]] const std::vector<std::string>& errors() const { return errors_; }
   // Waits until `nodes` have applied the whole history, and returns all inboxes from each node's own state.
   [[nodiscard]] std::map<int, Inboxes> inboxes_at(Cluster& cluster, const std::vector<int>& nodes) const;
