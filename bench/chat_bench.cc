@@ -58,8 +58,9 @@ class Bench {
   Bench& operator=(const Bench&) = delete;
 
   static std::string name_of(std::size_t user) { return "user" + std::to_string(user); }
-  // Returns an encoded send from a random account to one of the next two accounts. make_conversations()
-  // creates these conversations in advance.
+  // Returns an encoded SendMessage command. The sender is a random account, and the recipient is one of the
+  // two accounts that follow the sender in `users_`. make_conversations() creates the direct conversations
+  // for all such pairs in advance.
   std::string random_send() {
     const std::size_t from = random_() % users_.size();
     return encoded_send(from, (from + 1 + random_() % 2) % users_.size(), 200);
@@ -159,8 +160,8 @@ BENCHMARK(BM_Send)
     ->Args({100'000, 10'000})
     ->Iterations(200'000);
 
-// Measures the time and throughput of one step of copying the state. The argument is 1 to apply sends between
-// the steps, or 0 not to.
+// Measures the time and throughput of one step of copying the state. If the argument is 1, messages are sent
+// between the steps. If it is 0, no messages are sent.
 void BM_CopyStep(benchmark::State& state) {
   Bench bench(100'000);
   bench.make_conversations();
@@ -183,8 +184,9 @@ void BM_CopyStep(benchmark::State& state) {
 }
 BENCHMARK(BM_CopyStep)->ArgName("sends")->Arg(0)->Arg(1)->Iterations(300)->Unit(benchmark::kMicrosecond);
 
-// Measures how much an unfinished copy of the state slows sends down, given that their changes must also be
-// carried over to the copy. The argument is 1 with a copy, or 0 for the baseline.
+// Measures how much longer a SendMessage command takes while the state is being copied. The command's changes
+// must then also be carried over to the unfinished copy. The argument is 1 with a copy, or 0 for the
+// baseline.
 void BM_SendWhileCopying(benchmark::State& state) {
   Bench bench(100'000);
   bench.make_conversations();

@@ -263,8 +263,8 @@ class CommandLineParser {
     deferred.insert(deferred.end(), values.begin(), values.end());
   }
 
-  // Returns the values of the option in the current word, and advances past the words that hold them. The
-  // result is empty if a required value is missing.
+  // The current word names `option`. Returns the option's values, which are attached to that word or follow
+  // it, and advances past the words that hold them. The result is empty if a required value is missing.
   std::vector<std::string> take_values(const Option& option) {
     std::vector<std::string> values;
     if (const auto attached = attached_value(syntax_, words_[word_index_])) {

@@ -1,5 +1,5 @@
-// The health checks of Web Push and outgoing webhooks. The function is pure. All times are Unix times in
-// seconds, and 0 means "never".
+// The health checks of Web Push and outgoing webhooks. diagnose_delivery() is a pure function. All times are
+// Unix times in seconds, and 0 means "never".
 #pragma once
 
 #include <cstddef>

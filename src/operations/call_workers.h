@@ -1,5 +1,5 @@
-// CallWorkers runs blocking API calls. It has a fixed number of threads and a queue of fixed size, so however
-// many calls clients make, the calls block no other thread and use a bounded amount of memory. Thread-safe.
+// CallWorkers runs blocking API calls. It has a fixed number of threads and a queue of fixed size. So even a
+// flood of calls blocks no other thread, and uses a bounded amount of memory. Thread-safe.
 #pragma once
 
 #include <atomic>

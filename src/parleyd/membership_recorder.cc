@@ -117,8 +117,8 @@ void MembershipRecorder::derive_guard() {
     guard_.rejoin.push_back(base::to_string(node.peer_address));
   }
   // If the record lists no other nodes, this machine was a single server, and must refuse to start without
-  // its data. The exception is a record whose peer address is not this node's. Another server that uses the
-  // same record file wrote that record, so it does not apply to this node.
+  // its data. The exception is a record whose peer address differs from this node's address. Such a record
+  // was written by another server that shares the record file, so the record does not apply to this node.
   if (others.empty() && (record_.empty() || record_.front().peer_address == options_.advertise_peer)) {
     guard_.refusal = format_refusal(found_path_ + " shows that this machine has run a chat before");
   }

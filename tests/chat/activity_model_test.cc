@@ -575,8 +575,9 @@ TEST(ModelCheck, ActivityMatchesTheModel) {
   const std::uint64_t runs = number_from_environment("PARLEY_RUNS", 12);
   for (std::uint64_t seed = first_seed; seed < first_seed + runs && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    // The seeds with reduced limits run all pending Sweeps at once, because the model cannot represent work
-    // that the state machine has deferred.
+    // The seed selects one of these sets of limits. Reduced limits can make the state machine defer work to a
+    // later Sweep, and the model cannot represent deferred work. So with any set but the first, the test runs
+    // all pending Sweeps after every step.
     constexpr std::array kLimits = {
         FormatLimits(), FormatLimits{.max_members_notified_at_once = 3},
         FormatLimits{.max_activity_items = 12,

@@ -151,8 +151,8 @@ TEST_F(ChecksumVfsTest, RestoredOlderCopyIsNotDamage) {
 TEST_F(ChecksumVfsTest, DiscardedChecksumsAreNotReloadedAfterRestart) {
   grow_database();
   machine_.reset();
-  // This block plays the other program. Like the sqlite3 shell, its connection checkpoints and deletes
-  // SQLite's WAL when it closes.
+  // The connection `tool` stands in for the other program. Like the sqlite3 shell, `tool` runs a checkpoint
+  // and deletes SQLite's WAL when the connection closes.
   {
     SQLite::Database tool(options_.path, SQLite::OPEN_READWRITE);
     tool.exec("UPDATE filler SET bytes = randomblob(3000)");

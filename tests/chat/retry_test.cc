@@ -131,8 +131,9 @@ TEST_F(Retry, SecondCreateAccountAttemptOpensNoSessionAndKeepsThePassword) {
                        .password_hash = "first",
                        .session = harness.new_session()};
   const auto first = harness.apply(create);
-  // A second attempt has a different salt and token, so the state machine cannot compare the passwords. It
-  // returns created_by_earlier_attempt, and the service then verifies the password.
+  // A second attempt has a new session token, and its password is hashed with a new salt. The hashes then
+  // differ even for the same password, so the state machine cannot compare the passwords. It returns
+  // created_by_earlier_attempt, and the service then verifies the password.
   create.password_hash = "second";
   create.session = harness.new_session();
   const auto again = harness.apply(create);

@@ -1,5 +1,6 @@
-// Tests signals that arrive while a call is pending: a write reports its outcome as unknown, and a read just
-// terminates. It also tests a stdout that is blocked or cannot be written.
+// Tests how the CLI handles a signal that arrives while a call is pending. If the call is a write, the CLI
+// reports the outcome as unknown. If the call is a read, the CLI just terminates. This file also tests a
+// stdout that is blocked or cannot be written.
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -109,8 +110,9 @@ bool is_fifo_full(const std::filesystem::path& path) {
   return is_full;
 }
 
-// Nothing reads the FIFO, as with a stopped pager. `inbox` changes nothing and so has no outcome to report.
-// One signal must therefore terminate the process, even while it is blocked on its output.
+// The CLI's stdout is a FIFO that nobody reads, as if a pager had stopped. After a signal, a command that
+// changes the chat keeps running to report its outcome. `inbox` changes nothing and so has no outcome to
+// report. One signal must therefore terminate the process, even while it is blocked on its output.
 TEST_F(CliInterruption, SignalTerminatesProcessBlockedOnOutput) {
   Script script;
   script.list_messages = [](grpc::ServerContext&, const v1::ListMessagesRequest&,

@@ -99,8 +99,9 @@ class CommandExecutor {
   // whether all of them have now been notified.
   [[nodiscard]] bool notify_peers_of_deletion(AccountDeletion& deletion);
 
-  // Decides whether a password that was verified before the proposal still counts. Returns `done` unless the
-  // login rate limit is reached (rule 18), the password has changed, or the account was deleted (rule 4).
+  // A node verifies a password before it proposes the command. This function decides whether that
+  // verification is still valid. Returns `done` unless the login rate limit is reached (rule 18), the
+  // password has changed, or the account was deleted (rule 4).
   [[nodiscard]] Verdict recheck_password(const std::optional<AccountRow>& account,
                                          PasswordVersion checked_version);
   // Erases the session with its device row, its deadline and its push subscription. Returns the number of
@@ -157,9 +158,9 @@ class CommandExecutor {
   // Creates an account for an identity that has none, if the rules for registration allow that.
   [[nodiscard]] std::expected<AccountId, Verdict> register_with_sso(const LogInWithSso& command,
                                                                     const SsoProvider& provider);
-  // Gives or removes admin rights according to `is_admin`, the result of the provider's admin rule. Changes
-  // nothing if `is_admin` is nullopt, or if check_may_lose_admin_rights() refuses. Returns the audit action
-  // if the account changed.
+  // Gives or removes admin rights according to `is_admin`, which says whether the person's SSO claims match
+  // the rule in `SsoProvider.admin_rule`. Changes nothing if `is_admin` is nullopt, or if
+  // check_may_lose_admin_rights() refuses. Returns the audit action if the account changed.
   std::optional<AuditAction> follow_admin_rule(AccountId account, std::optional<bool> is_admin);
   // Returns the account that the command links or unlinks, if the caller may do that.
   [[nodiscard]] std::expected<AccountId, Verdict> account_to_link(const SetSsoIdentity& command,
@@ -204,8 +205,9 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const FollowThread& command);
   [[nodiscard]] CommandResult apply(const MarkThreadRead& command);
   // Returns the first message of the thread that the command replies in. Returns nullopt if the message
-  // `command.thread` is not in this conversation, or is hidden from the caller. In a room, a thread's first
-  // message counts as visible if the caller can see any reply. The caller must be in the conversation.
+  // `command.thread` is not in this conversation, or is hidden from the command's sender. In a room, a
+  // thread's first message counts as visible if the sender can see any reply. Call this function only after
+  // checking that the sender is in the conversation.
   [[nodiscard]] std::optional<MessageRow> find_thread_for(const SendMessage& command,
                                                           ConversationId conversation);
   void add_to_thread(const MessageRow& first, const Addressees& reply);
@@ -235,8 +237,8 @@ class CommandExecutor {
   //
   // add_members() and set_owners() both shorten `accounts` to the accounts that they actually change.
   [[nodiscard]] Verdict add_members(const Room& room, std::vector<AccountId>& accounts, AccountId added_by);
-  // add_members() calls these two functions in order. check_new_members() checks the limits and removes
-  // existing members from `accounts`, without changing the state.
+  // add_members() calls check_new_members() and then insert_members(). check_new_members() checks the limits,
+  // and does not change the state. It also shortens `accounts` to the accounts that are not yet members.
   [[nodiscard]] Verdict check_new_members(const Room& room, std::vector<AccountId>& accounts,
                                           AccountId added_by);
   void insert_members(const Room& room, const std::vector<AccountId>& accounts, AccountId added_by);
@@ -374,8 +376,9 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const ImportMembers& command);
   [[nodiscard]] CommandResult apply(const UnlockAfterImport& command);
   [[nodiscard]] Verdict create_imported_account(const ImportAccount& command);
-  // Returns the conversation for a new import key: an existing one with the command's room name or accounts,
-  // or else a new one. Fails with `import_conflict` if can_be_taken_over() rejects the existing conversation.
+  // Returns the conversation to import into when the command's import key is new. If a conversation with the
+  // command's room name or accounts exists, takes over that conversation. Otherwise creates a conversation.
+  // Fails with `import_conflict` if can_be_taken_over() rejects the existing conversation.
   [[nodiscard]] std::expected<ConversationId, Verdict> create_or_take_over(const LockForImport& command);
 
   // Importing messages (chat/apply/apply_imported_messages.cc).
@@ -387,8 +390,9 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const EraseAccount& command);
   [[nodiscard]] CommandResult apply(const DeleteRoom& command);
   [[nodiscard]] CommandResult apply(const SetRetention& command);
-  // advance_erasure() runs one step of ErasureTasks, and records its event. rename_groups() updates the names
-  // of the groups that list a renamed or erased account. Both functions return whether the task is finished.
+  // advance_erasure() runs one step of ErasureTasks, and records the step's event, if any. rename_groups()
+  // updates the names of the groups to which a renamed or erased account belongs. Both functions return
+  // whether the task is finished.
   [[nodiscard]] bool advance_erasure(Task& task, std::size_t& budget);
   [[nodiscard]] bool rename_groups(Task& task, std::size_t& budget);
 

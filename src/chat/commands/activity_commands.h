@@ -22,8 +22,8 @@ struct MarkActivityRead {
 
   RequestKey request;
   Principal principal;
-  // Selects the items to mark by message: the caller's item for each message that mentions or quotes the
-  // caller. A followed thread has a separate item for its replies. Listing the thread's first message here
+  // For each listed message that mentions or quotes the caller, the command marks the caller's item for that
+  // message. A followed thread has a separate item for its replies. Listing the thread's first message here
   // does not select that separate item. The list may be empty.
   std::vector<MessageId> message_ids;
   // If this is not none, the command also selects the unread items up to this position. It takes the oldest

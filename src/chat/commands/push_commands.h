@@ -47,8 +47,8 @@ struct EndReceiver {
 
   RequestKey request;
   ReceiverId receiver;
-  // The version of the subscription or hook that the node used for its request. If the version has changed
-  // since, the response may concern an earlier URL, so the command has no effect.
+  // The version that the subscription or hook had when the node sent its HTTP request. If the version has
+  // changed since, the response may concern an earlier URL, so the command has no effect.
   Position version;
 
   using Fields = FieldList<Field<1, &EndReceiver::request>, Field<2, &EndReceiver::receiver>,

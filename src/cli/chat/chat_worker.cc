@@ -11,8 +11,8 @@
 namespace parley::cli {
 namespace {
 
-// How long the worker retries a send, or a request for the history or the slash commands. This is longer than
-// the default timeout of a command, so that a short outage does not lose a typed message.
+// How long the worker keeps trying to send a message, or to fetch the history or the list of slash commands.
+// This is longer than the CLI's default timeout, so that a short outage does not lose a typed message.
 constexpr std::chrono::seconds kSendTimeout{60};
 
 }  // namespace
@@ -51,8 +51,8 @@ void ChatWorker::run(const std::stop_token& stop) {
     {
       std::unique_lock lock(mutex_);
       has_jobs_.wait(lock, stop, [this] { return !jobs_.empty(); });
-      // The queued jobs also run after a stop request. Each job sees the request and ends at once, and a send
-      // reports that its message was not sent.
+      // The queued jobs also run after a stop request. Each job sees the stop request and ends at once. A job
+      // that was to send a message then reports that the message was not sent.
       if (jobs_.empty()) {
         return;
       }

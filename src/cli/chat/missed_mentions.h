@@ -17,8 +17,9 @@ namespace parley::cli {
 // Stops after base::kMaxMentions names.
 [[nodiscard]] std::vector<std::string> intended_mentions(std::string_view body);
 
-// Checks a room message, and returns a warning for each intended mention that notified nobody. If a read
-// fails, the check ends early without an error, because the message has already been sent.
+// Checks a room message, and returns a warning for each intended mention that notified nobody. The check
+// makes API calls through `client`. If one of them fails, the check ends early without an error, because the
+// message was sent successfully all the same.
 [[nodiscard]] std::vector<std::string> describe_missed_mentions(client::Client& client,
                                                                 const v1::Message& sent,
                                                                 const std::stop_token& stop);

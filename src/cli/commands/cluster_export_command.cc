@@ -1,5 +1,6 @@
 // The `cluster export` command: writes the whole chat to a folder in an open format. The data comes from a
-// backup, which the local node streams or the operator names.
+// backup. Either the operator specifies an existing backup, or the command obtains a new backup from the
+// local node.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>

@@ -1,5 +1,6 @@
-// LocalNode makes the few calls that setting up needs, through the admin socket of the node on this machine.
-// Each call opens a new connection, so the node may restart between calls. The calls block. Not thread-safe.
+// LocalNode makes the few API calls that are needed to set up a machine. It uses the admin socket of the node
+// on this machine. Each call opens a new connection, so the node may restart between calls. The calls block.
+// Not thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -1,8 +1,8 @@
 // ClientConnection is the interface through which a Listener manages an accepted connection of any protocol.
 // ConnectionContext holds the state that all connections of one Listener share.
 //
-// The Listener's map keeps a connection alive. An HTTP connection is also kept alive by pending waits on its
-// socket. Used only on the network thread.
+// The Listener owns each connection object through a shared_ptr. An HTTP connection object is also owned by
+// any pending wait on its socket. Used only on the network thread.
 #pragma once
 
 #include <chrono>
@@ -75,8 +75,10 @@ struct ConnectionContext {
   std::string spare_output;
 
   // Records that a request body has grown from `counted_bytes` to `size_bytes`, and updates `counted_bytes`.
-  // Returns false if all incoming bodies together exceed the limit, which is doubled for a small request.
-  // Only received bytes count, because a client can announce a large Content-Length at no cost to itself.
+  // Returns false if all incoming bodies together exceed `limits.max_incoming_body_bytes`. If this request's
+  // body is small, that limit is doubled, so that large uploads do not crowd out small requests. Only the
+  // bytes that have arrived are counted, because a client can announce a large Content-Length at no cost to
+  // itself.
   [[nodiscard]] bool count_body(std::size_t& counted_bytes, std::size_t size_bytes) {
     incoming_body_bytes += size_bytes - counted_bytes;
     counted_bytes = size_bytes;

@@ -53,8 +53,8 @@ struct FailedStep {
 // The canonical form of a state. Equivalent states, such as those that differ only in node ids, have the same
 // canonical form.
 struct CanonicalState {
-  // Identifies the states of the three nodes and the History that the safety checks record. The search can
-  // skip a state in favour of a known one only if both have the same key (see visited_states.h).
+  // Identifies the states of the three nodes, and the History, which is recorded for the safety checks. The
+  // search can skip a state in favour of a known one only if both have the same key (see visited_states.h).
   using Key = std::array<std::uint32_t, kNodeCount + 1>;
 
   Key key{};

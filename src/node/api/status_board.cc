@@ -11,8 +11,8 @@ namespace {
 
 // A node that has just started may not belong to a cluster yet. For this long after its start, the node logs
 // this condition as information rather than as a warning. The period is long enough for a member whose data
-// was wiped to rejoin without a warning. Such a member must be unreachable for five seconds before the leader
-// replaces it with its new incarnation.
+// was wiped to rejoin without a warning. Rejoining takes a while, because the leader replaces the member's
+// old incarnation with the new one only after the old incarnation has been unreachable for five seconds.
 constexpr std::chrono::seconds kClusterWaitGracePeriod{15};
 
 }  // namespace
@@ -39,9 +39,9 @@ void StatusBoard::publish(NodeStatus status, std::int64_t wall_unix_ms, SteadyTi
   published_at_ = at;
 }
 
-// Logs changes of the node's current problem (`trouble`), normally as warnings. Not belonging to a cluster
-// yet is normal at a first start, so that problem is logged only as information. It becomes a warning once
-// kClusterWaitGracePeriod has passed, unless a leader is sending this node its data.
+// Logs each change of the node's current problem (`trouble`), normally as a warning. At a first start, it is
+// normal that the node does not belong to a cluster yet, so that problem is logged only as information. It
+// becomes a warning once kClusterWaitGracePeriod has passed, unless a leader is sending data to this node.
 void StatusBoard::log_trouble(const NodeStatus& next, SteadyTime now) {
   const bool has_changed = next.trouble != status_.trouble;
   const bool is_expected =

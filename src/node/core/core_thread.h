@@ -1,6 +1,7 @@
 // CoreThread is the interface to the thread that runs the core loop. In parleyd, this is the network thread
-// (see gateway/core_on_event_loop.h). Almost all input and output of the core loop passes through that
-// thread, and every handoff to another thread would cost a wake-up.
+// (see gateway/core_on_event_loop.h). The core loop has no thread of its own there, because almost all of its
+// input and output passes through the network thread, and every handoff to another thread would cost a
+// wake-up.
 //
 // start() and stop() must be called from another thread. The other methods are thread-safe.
 #pragma once

@@ -8,8 +8,8 @@
 namespace parley::node {
 namespace {
 
-// The positions are written to the log at most this often, because on an idle node each update needs a disk
-// write of its own.
+// The members' durable and committed positions are written to the log at most this often, because on an idle
+// node each update needs a disk write of its own.
 constexpr std::chrono::seconds kPersistPositionsInterval{1};
 
 // The last log entry that a vote or pre-vote request claims, and the response that would reject the request.
@@ -108,19 +108,20 @@ bool RollbackDetector::prepare_outgoing(RaftMessage& message) {
   return true;
 }
 
-// Returns true if this node's durable position in `known` shows that the log already lacked entries when the
-// process started.
+// `known` holds the positions that a peer has recorded for the members. Returns true if this node's durable
+// position in `known` shows that the log already lacked entries when the process started.
 //
-// The other two checks can miss such a rollback. DurablePositions::has_lost() compares terms first, so it
-// finds nothing once this node's term is higher than the recorded term. CommittedPositions::has_lost() needs
-// committed positions, which lag behind, and which older releases do not send.
+// The two checks in has_lost() can miss such a rollback. DurablePositions::has_lost() compares terms first,
+// so it finds nothing once this node's term is higher than the term of the recorded position.
+// CommittedPositions::has_lost() needs committed positions, which lag behind, and which older releases do not
+// send.
 //
 // The result is true even if the log has caught up meanwhile, because the node may also have forgotten votes.
 bool RollbackDetector::was_lost_before_start(const std::vector<raft::DurablePosition>& known) const {
   // `known` can list a member twice: first with its durable position, and then with its committed position.
-  // find() returns the first of these, which is the one that this check needs. A committed position can name
-  // an entry from an old term, which this process stored only after it started, while catching up. The check
-  // below would mistake such an entry for one that the log had lost.
+  // find() returns the durable position, as this check requires. The committed position would not do. It can
+  // name an entry that is from an old term, but that this process stored only after starting, while catching
+  // up. The check below would wrongly conclude that the log had lost that entry.
   const auto own = std::ranges::find(known, log_.core().config().self, &raft::DurablePosition::member);
   if (own == known.end()) {
     return false;

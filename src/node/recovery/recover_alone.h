@@ -31,9 +31,9 @@ struct RecoverAloneOptions {
   std::string sqlite_vfs{};  // Empty selects SQLite's default VFS.
 };
 
-// Turns the node in the data folder into a new single-node cluster. Calls `report` before it converts the
-// data. The error is a message for the operator. The new cluster's positions start 2^32 further on, so that
-// no position of the old cluster is reused for something else.
+// Turns the node in the data folder into a new single-node cluster. Calls `report` before converting the
+// data. The error is a message for the operator. The new cluster's positions start 2^32 after the node's last
+// position, so that no position of the old cluster is reused for something else.
 [[nodiscard]] std::expected<void, std::string> recover_alone(
     wal::FileSystem& files, const RecoverAloneOptions& options,
     const std::function<void(const RecoverySummary&)>& report);

@@ -1,5 +1,6 @@
-// TaskMonitor reads the state of the tasks in TaskSources for health reports and metrics. As a task of its
-// own, it samples that state every few seconds, so that a scrape of /metrics need not read the database.
+// TaskMonitor reads the status of the background tasks that are listed in TaskSources. Health reports and
+// metrics are built from that status. TaskMonitor is itself a background task: it samples the status every
+// few seconds, so that a scrape of /metrics need not read the database.
 //
 // Thread-safe.
 #pragma once

@@ -269,9 +269,9 @@ void handle_invalid_order(StepContext& context, const acme::Order& order) {
         context.client.fetch_authorization(account_of(context), order.authorization_urls.front());
     const acme::Challenge* const found =
         authorization ? find_challenge(*authorization, state.order.challenge_type) : nullptr;
-    // If the authorization cannot be fetched, use a challenge with the default status, `invalid`. The failure
-    // then counts as a failed validation, so that the cluster never undercounts towards the server's rate
-    // limit.
+    // If the authorization cannot be fetched, use a challenge with the default status, `invalid`. The invalid
+    // order is then recorded as a failed validation. The ACME server limits the rate of failed validations,
+    // so it is safer for the cluster to count one too many than one too few.
     acme::Challenge challenge =
         found != nullptr ? *found : acme::Challenge{.type = state.order.challenge_type};
     if (challenge.status == acme::Status::invalid) {
@@ -293,9 +293,9 @@ void handle_invalid_order(StepContext& context, const acme::Order& order) {
 void switch_server(StepContext& context) {
   State& state = context.state;
   const std::string& directory_url = context.situation.settings.directory_url;
-  // Switch only once all responding nodes have the new ACME server in their settings, unless a certificate is
-  // due now. Otherwise each change of leader could switch servers back and forth while the operator changes
-  // the setting node by node.
+  // Switch only once all responding nodes have the new ACME server in their settings. The operator changes
+  // the setting node by node, so without this wait, each change of leader could switch servers back and
+  // forth. If a certificate is due now, switch without waiting.
   const bool can_wait = renewal_time(state, context.situation) > context.situation.now_unix_s;
   if (can_wait && !context.survey().all_use(directory_url)) {
     context.wait_s = 10;

@@ -1,7 +1,8 @@
 // SecretRecords stores secrets, such as the public certificate's private key, in cluster records. It seals
 // (encrypts and authenticates) each value with the cluster key. That key is derived from the CA's private
-// key, so a data folder or a backup does not reveal the secrets, and every machine that joins can read them.
-// A sealed value is bound to its record's name, and cannot be moved to another record.
+// key. Every machine that joins receives the CA's key, and so can read the secrets. The CA's key never enters
+// the log or the state, so a data folder or a backup does not reveal the secrets. A sealed value is bound to
+// its record's name, and cannot be moved to another record.
 //
 // Thread-safe, and without state of its own. The methods block like those of ClusterAccess.
 #pragma once
@@ -20,8 +21,9 @@ class CertificateManager;
 
 namespace parley::operations {
 
-// The secret NAME is stored in the record "secret/NAME". No other record may have this prefix. (KeyStore
-// writes its secret there unsealed if the node has no TLS or also accepts peers without TLS.)
+// The secret NAME is stored in the record "secret/NAME". No other record may have this prefix. These records
+// are sealed, with one exception: KeyStore writes the record "secret/integrations" unsealed if the node runs
+// without TLS, or accepts peers without TLS.
 inline constexpr std::string_view kSecretRecordPrefix = "secret/";
 inline constexpr std::size_t kMaxSecretBytes = 63UL * 1024;
 
@@ -47,8 +49,9 @@ class SecretRecords {
       : cluster_(cluster), certificate_manager_(std::move(certificate_manager)) {}
 
   [[nodiscard]] base::Result<Secret> read(std::string_view name, node::ReadMode mode) const;
-  // A compare-and-set, like ClusterAccess::write(). `secret.state` is ignored, and an empty value makes the
-  // secret absent. A CA rotation changes the version of each readable secret, but not its value.
+  // A compare-and-set, like ClusterAccess::write(): the write succeeds only if the stored secret still has
+  // `secret.version`. A CA rotation changes the version of each readable secret, so it can make a write fail
+  // although the value is unchanged. `secret.state` is ignored, and an empty value makes the secret absent.
   [[nodiscard]] base::Result<base::Position> write(const Secret& secret) const;
 
   // Re-encrypts every readable secret with the cluster key that is derived from this node's current CA. Skips

@@ -68,12 +68,14 @@ void send_appends(CoreState& state, Progress& peer) {
 }
 
 // Sends a new commit index without waiting for the next periodic heartbeat, because the follower needs the
-// index to apply entries and to serve reads. Does nothing while commit notices may be deferred. The message
-// depends on what the follower has acknowledged:
+// index to apply entries and to serve reads. Does nothing while `state.may_defer_commit_notice` is set. The
+// message depends on what the follower has acknowledged:
 //   - If newly committed entries were pipelined to the follower and are still unacknowledged, this schedules
-//     an empty append. A heartbeat must not carry a commit index above the acknowledged index.
-//   - Otherwise it sends a heartbeat of round 0, which needs no response, with the highest index that is both
-//     committed and acknowledged. It sends nothing if that index was sent before.
+//     an empty append to carry the commit index. A heartbeat would not do, because it must not carry a commit
+//     index above the acknowledged index.
+//   - Otherwise it sends a *commit notice*: a heartbeat with `round` set to 0, which needs no response. The
+//     notice carries the highest index that is both committed and acknowledged. Nothing is sent if that index
+//     was sent before.
 void send_commit_notice(CoreState& state, Progress& peer) {
   if (state.may_defer_commit_notice) return;
   const Index sent = previous_index(peer.next);

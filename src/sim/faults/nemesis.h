@@ -1,7 +1,8 @@
 // Nemesis injects random faults into a simulated cluster: crashes, power failures, network partitions, disk
 // faults, clock drift and membership changes. It undoes most faults after a random time. Each run enables a
-// random subset of the kinds of fault. The first k faults of a seed do not depend on `max_faults`, so a
-// failure can be minimized by lowering that limit. Not thread-safe.
+// random subset of the kinds of fault. NemesisOptions::max_faults limits the number of faults in a run. For a
+// given seed, a lower limit drops the later faults and leaves the earlier faults unchanged, so a failing run
+// can be minimized by lowering the limit. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -136,8 +137,8 @@ class Nemesis {
   std::vector<Fault> enabled_faults_;
   Counts counts_;
   std::uint64_t fault_count_ = 0;
-  // The number of the newest network fault. A fault that ends heals the network only if no newer network
-  // fault has begun, because healing would cut the newer fault short.
+  // The number of the newest network fault. When a network fault's time is up, the network is healed only if
+  // no newer network fault has begun, because healing would cut the newer fault short.
   std::uint64_t network_fault_count_ = 0;
   bool has_stopped_ = false;
 };

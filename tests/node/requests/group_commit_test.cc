@@ -12,8 +12,8 @@ class GroupCommitTest : public ::testing::Test {
     return group_commit_.try_release_batch(
         {.writes = writes, .is_batch_in_flight = is_batch_in_flight, .is_leader = true}, now_);
   }
-  // Lets a batch wait for the longest possible delay. It starts with `first` writes and is released with
-  // `all`.
+  // Lets a batch wait for the longest possible delay. The batch holds `first` writes when the wait begins,
+  // and `all` writes when the batch is released.
   void wait_for_max_delay(std::size_t first, std::size_t all) {
     ASSERT_FALSE(try_release(first));
     now_ += kMaxBatchDelay;

@@ -186,8 +186,9 @@ TEST_F(Snapshots, StateWithFlippedBitsIsReplacedBySnapshot) {
   EXPECT_TRUE(wait_until([&] { return cluster_.node(damaged).status().trouble.empty(); }));
 }
 
-// After a snapshot install, only the log records that the state is in state-2.db instead of state.db. If the
-// log is lost, the node must still find that file, and rename it so that it is kept but no longer used.
+// After a snapshot install, the state is in state-2.db instead of state.db, and that file name is recorded
+// only in the log. If the log is lost, the node must still find state-2.db, and rename the file so that it is
+// kept but no longer used.
 TEST_F(Snapshots, InstalledStateIsSetAsideWhenLogIsLost) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t victim = cluster_.other_than(leader);

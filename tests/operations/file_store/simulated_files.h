@@ -1,7 +1,8 @@
 // SimulatedFiles is a model of a cluster and its file store, in which the real algorithms run. The state and
-// the store are maps, and the nodes' disks are one set of blobs. Most calls let the Interleaver run other
-// functions before and after the call takes effect. While faults are on, such a call may fail at either
-// point, and a failed request to the store may still take effect much later.
+// the store are maps, and the nodes' disks are one set of blobs. An Interleaver (interleaver.h) runs several
+// functions as if they were concurrent. Most calls to the simulated cluster or store let those other
+// functions run, both before and after the call takes effect. While faults are on, such a call may fail at
+// either point, and a failed request to the store may still take effect much later.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -219,8 +220,8 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
       }
       return found;
     };
-    // List an empty folder without a pause. Most of the 256 folders of chunks are empty, and their pauses
-    // would fill the run.
+    // If the folder is empty, return without going through call(), which would pause(). Most of the 256
+    // folders of chunks are empty, so the test would otherwise spend most of its pauses on listing them.
     if (prefix.ends_with('/') && matching().empty()) {
       return {};
     }
