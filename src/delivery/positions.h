@@ -35,9 +35,11 @@ struct Positions {
   };
 
   base::Position shared;  // Delivery resumes from here for the receivers that are not in `lagging`.
-  // The receivers with a position of their own: those that are behind `shared`, and the hooks that are ahead
-  // of it. If this list overflows, `shared` is lowered to the lowest position that does not fit, so a hook
-  // can end up ahead of `shared`.
+  // The receivers that resume from a position of their own. Normally they are all behind `shared`.
+  //
+  // If too many receivers are behind to fit into this list, `shared` is lowered until no unlisted receiver is
+  // behind it. The next leader may then repeat deliveries to the unlisted receivers. To spare hooks these
+  // repeats, hooks are listed before subscriptions, even if they are ahead of the lowered `shared`.
   std::vector<Lagging> lagging;
   std::vector<SetAside> set_aside;
   // The number of messages that all leaders so far have dropped because of their age, counted once for each

@@ -38,8 +38,9 @@ class Logins final : public service::LoginApi {
   static constexpr std::size_t kProviderThreads = 4;
   static constexpr std::size_t kMaxCodesPerNetwork = 8;
 
-  // Waits for the responses of a ConcurrentClient. Unlike outbound::Client, that client also trusts the CAs
-  // that the operator has added for outgoing requests.
+  // A blocking Sender: it starts each request on a ConcurrentClient, and waits for the response. The simpler
+  // outbound::Client is not used, because only ConcurrentClient trusts the CAs that the operator has added
+  // for outgoing requests.
   class WaitingSender final : public outbound::Sender {
    public:
     explicit WaitingSender(const outbound::ClientOptions& options) : client_(options, kProviderThreads) {}
@@ -62,8 +63,9 @@ class Logins final : public service::LoginApi {
   std::mutex networks_mutex_;
   // Has one element for each redeem_code() in progress. Guarded by networks_mutex_.
   std::multiset<std::string> redeeming_networks_;
-  // Requests to the provider have their own threads, so that logins with a second factor continue while the
-  // provider hangs.
+  // get_key() runs on key_workers_, and requests to the provider run on provider_workers_. The threads are
+  // separate so that logins with a second factor, which need the login key, continue while the provider
+  // hangs.
   CallWorkers key_workers_{"login-calls", 1, 1'024};
   CallWorkers provider_workers_{"sso-calls", kProviderThreads, 256};
 };

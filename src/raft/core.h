@@ -150,17 +150,17 @@ class Core {
   // Processes a message from a peer.
   //
   // The core drops a message that is addressed to another (id, incarnation). It also drops votes and
-  // acknowledgements whose sender is not in the configuration, so a node that has lost its log never counts
-  // towards a quorum. It does serve vote and append requests from unknown members, because its own
-  // configuration may be outdated.
+  // acknowledgements whose sender is not in the configuration. A node that has lost its log has a new
+  // incarnation, which is not in the configuration, so that node does not count towards a quorum. The core
+  // does serve vote and append requests from unknown members, because its own configuration may be outdated.
   void step(const Message& message);
 
   // Advances logical time by one tick, the unit of TimingConfig.
   void tick();
 
-  // Appends a command to the leader's log and returns its index. The entry can still be lost. The caller
-  // knows that it is committed once Output::committed holds an entry with this index and the term in which it
-  // was proposed. All proposals between two calls of take_output() form one batch.
+  // Appends a command to the leader's log and returns its index. The entry can still be lost. The command is
+  // known to be committed once Output::committed holds an entry that has both the returned index and the term
+  // in which propose() was called. All proposals between two calls of take_output() form one batch.
   [[nodiscard]] std::expected<Index, ProposeError> propose(Payload data);
 
   // Appends an entry without data (EntryKind::no_op), which followers store and acknowledge like any other.
@@ -197,8 +197,8 @@ class Core {
   void applied(Index index);
 
   // Reports that a snapshot requested by Output::snapshot is verified and synced on this node's disk. `point`
-  // may be later than the offered point. The next StorageBatch switches the log to the snapshot, and the core
-  // treats all entries up to `point` as applied.
+  // is the snapshot's last entry, and may be later than the requested SnapshotWanted::point. The next
+  // StorageBatch switches the log to the snapshot, and the core treats all entries up to `point` as applied.
   //
   // Returns false and does nothing if the snapshot is no longer needed, because this node has already
   // committed `point` or has become the leader.

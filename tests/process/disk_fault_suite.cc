@@ -221,8 +221,9 @@ TEST(SmallDiskSuite, J19_LeaderWithFullStateDiskHandsOverAndKeepsServing) {
   EXPECT_TRUE(wait_until([&] { return cluster.wait_for_leader() != full; })) << "another one leads";
   workload.wait_for_more(50);
   EXPECT_TRUE(cluster.is_running(full));
-  // After the node reopens the state, SQLite can overwrite space that its WAL already occupies, so one more
-  // write may succeed. Repeat until the state stays unwritable throughout the checks.
+  // A node that cannot write its state closes the state and later reopens it. SQLite can then overwrite space
+  // that its WAL already occupies, so one more write may succeed on the full disk. Repeat until the state
+  // stays unwritable throughout the checks.
   bool is_verified = false;
   for (int times = 1; times <= 10 && !is_verified && !HasFailure(); ++times) {
     disk.fill();
@@ -317,8 +318,10 @@ TEST_F(FullDiskSuite, F01_WritesAreRefusedWhileAllDisksAreFullAndThenResume) {
   for (const int node : cluster_.ids()) {
     disk(node).fill(kLeft_bytes);
   }
-  // Wait until some node reports all disks as full. That takes a while: leadership keeps moving from node to
-  // node until each has checked its disk, which delays the reports about the other nodes.
+  // Wait until some node reports all disks as full. Only a leader reports on the other nodes' disks, and a
+  // new leader must first collect their space levels. That takes a while here: a leader with a full disk
+  // hands over to a node that still seems to have space, so the leader keeps changing until every node has
+  // checked its disk.
   const auto sees_all_disks_full = [&](int node) {
     const auto status = cluster_.status(node);
     return status && std::ranges::all_of(status->nodes(), &v1::Node::disk_full);

@@ -98,10 +98,10 @@ void expect_up_to_date(const Cluster& cluster, std::pair<int, int> pair, const S
   }
 }
 
-// Returns a client for the test that fails nodes with `signal`. A request to a frozen node blocks the client
-// for a whole attempt timeout. With SIGSTOP the test freezes nodes forty times, so the client uses a shorter
-// timeout and skips an unresponsive node for longer. SurvivesFreezeOfLeaderAndFollower measures the wait with
-// the default settings.
+// Returns a client for a test. `signal` is the signal with which that test makes nodes fail. A request to a
+// frozen node blocks the client for a whole attempt timeout. With SIGSTOP the test freezes nodes forty times,
+// so the client uses a shorter timeout and skips an unresponsive node for longer.
+// SurvivesFreezeOfLeaderAndFollower measures the wait with the default settings.
 std::unique_ptr<client::Client> client_for(const Cluster& cluster, int signal) {
   client::ClientOptions options = cluster.client_options();
   if (signal == SIGSTOP) {

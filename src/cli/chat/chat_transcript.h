@@ -31,8 +31,8 @@ class ChatTranscript {
   // conversation yields a short notice if it is addressed to this account or mentions it, and otherwise
   // nullopt.
   [[nodiscard]] std::optional<std::string> line_for_message(const v1::Message& message);
-  // Handles a new message like line_for_message(). Of the other events, only a change to this conversation's
-  // messages or room, or the deletion of the other account, yields a line.
+  // If the event is a new message, returns the result of line_for_message(). Of the other events, only a
+  // change to this conversation's messages or room, or the deletion of the other account, yields a line.
   [[nodiscard]] std::optional<std::string> line_for_event(const v1::WatchResponse& event);
 
   // Returns the ids of displayed incoming messages that must be marked as read. Each id is returned once.

@@ -146,9 +146,9 @@ std::expected<TimelineEvent, std::string> ActionRunner::bring_back(int selected,
       .time = now, .text = fmt::format("{} node {} again", text, node), .mark = fmt::format("back {}", node)};
 }
 
-// Wipes a node, but only if every node that started without data has become a voter. Only one node may be
-// without its data at a time. A write that only a majority has stored would be lost if the disks of that
-// majority were wiped together.
+// Wipes a node's data. Only one node may be without its data at a time, because a write could be lost if all
+// the nodes that store it were wiped together. A node that started without data has caught up by the time it
+// becomes a voter, so this function refuses to wipe until every such node is a voter.
 std::expected<TimelineEvent, std::string> ActionRunner::wipe(const Statuses& statuses, int selected,
                                                              Time now) {
   if (const auto newcomer = voter_tracker_.joining_node()) {

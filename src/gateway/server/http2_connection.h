@@ -49,8 +49,9 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   // Schedules a write after the connection's queued tasks of `task_kind`, so that their output shares one
   // write.
   void schedule_flush(TaskKind task_kind = TaskKind::requests);
-  // Writes the output that a stream has produced after a wake-up. If more stream tasks of this connection are
-  // queued, schedules one write after them instead. A write may close the connection and its streams.
+  // A stream calls this from wake(), when its outbox has new messages or has finished. Writes the pending
+  // output to the socket. If more stream tasks of this connection are queued, schedules one write after them
+  // instead. A write may close the connection and its streams.
   void flush_after_wake();
   // Schedules the data of a stream behind that of ordinary calls, whatever priority the client requested.
   enum class BulkKind : std::uint8_t { large_response, download };

@@ -97,8 +97,9 @@ struct RunRecord {
   // time, waits for them to settle, and makes the final reads.
   std::vector<StepOutcome> steps;
   std::vector<Violation> violations;  // At most one for each promise.
-  // Set if the simulator stopped the run because it made no progress, as in an election storm. Any later
-  // steps, including the epilogue, then have no events and repeat this step's outcome.
+  // The index of the step in which the simulator stopped the run. Set only if the run was stopped for making
+  // no progress, as in an election storm. Any later steps, including the epilogue, then have no events and
+  // repeat the outcome of the stopped step.
   std::optional<std::size_t> stopped_in_step;
 };
 

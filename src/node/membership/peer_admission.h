@@ -32,7 +32,8 @@ class PeerAdmission {
   void set_allowed_non_members(std::set<base::NodeId> ids);
   // Sets whether this node's configuration may be out of date, as when it has no leader or its leader is not
   // in that configuration. While that is so, a node with this cluster's id need not be a member to be
-  // admitted. An unknown node may be a member that was added in the meantime, and may have become the leader.
+  // admitted. The reason is that an unknown node could be a member that was added in the meantime, and could
+  // even be the current leader.
   void set_configuration_outdated(bool is_outdated);
 
   // The next two methods report the state of this node's outgoing links to the DuplicateProcessGuard. The

@@ -50,8 +50,8 @@ class WriteForwarder {
                  std::uint64_t first_forward_id, SteadyTime now);
 
   // Accepts a write that originates at this node. This includes the retry of a committed write that has no
-  // result (see ReturnedWrites). That happens if this node failed to apply the entry, or if a snapshot
-  // replaced the entry.
+  // result (see ReturnedWrites). A committed write has no result if this node failed to apply the write's log
+  // entry, or installed a snapshot in place of that entry.
   void submit(PendingWritePtr write, SteadyTime now);
   // Proposes a maintenance command, which has no waiting writer. Returns nullopt if this node is not the
   // leader or the log cannot accept the command now.
@@ -125,10 +125,12 @@ class WriteForwarder {
   SteadyTime next_expiry_check_;
 };
 
-// Completes a write with the result of applying it. Some refusals apply only to the current attempt: a
-// request id that is forgotten or too far ahead, a rate limit, and the limit on failed logins. If an earlier
-// attempt may have reached a leader's log and has no result, that attempt may still take effect. Such a
-// refusal is then reported with an unknown outcome.
+// Completes a write with the result of applying it.
+//
+// Some refusals concern only the current attempt: a forgotten request id, a request id whose time is too far
+// in the future, a rate limit, and the limit on failed logins. These refusals are reported with an unknown
+// outcome if an earlier attempt may have reached a leader's log and has no result, because that earlier
+// attempt may still take effect.
 void finish(PendingWrite& write, chat::CommandResult result);
 void finish(WriteResults& results);
 // Completes a write with an error. The outcome is unknown if any attempt may have reached a leader's log and

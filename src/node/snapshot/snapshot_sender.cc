@@ -31,7 +31,7 @@ std::optional<SnapshotSender::LogHold> SnapshotSender::log_hold() const {
 }
 
 // Queues the deletion of a snapshot's file. If the job queue is full, the file stays until the next purge
-// round or start.
+// round, or until the node restarts.
 void SnapshotSender::delete_file(std::uint64_t id) {
   SnapshotJob job = DeleteStateFile{file_name(id)};
   if (!ports_.submit_snapshot_job(job)) {

@@ -76,10 +76,10 @@ void WatchHub::on_session_checked(const SessionCheck& checked) {
     mark_ended(watch);
     return;
   }
-  // The watch's cursor is the position up to which it has received events. If the session was checked at an
-  // earlier position, the state was rolled back, for example by a failed SQLite commit. The session may have
-  // ended between the two positions: the check did not see that, and the event for it will not be published
-  // again. So the check is repeated later.
+  // The watch's cursor is the position up to which it has received events. If the session was checked at a
+  // position before the cursor, the state was rolled back, for example by a failed SQLite commit. The session
+  // may have ended between that position and the cursor. The check cannot have seen such an ending, and the
+  // event that announces the ending will not be published again. So the check is repeated later.
   if (!checked.snapshot.is_none() && checked.snapshot < watch.cursor && !watch.is_foreign) {
     watch.stage = WatchStage::replaying;
     stalled_.push_back(checked.watch);

@@ -25,9 +25,11 @@ using WriteCallback = std::move_only_function<void(const chat::CommandResult&)>;
 // Proposes the command that `make_command` builds for the caller's session, and calls `on_success` on the
 // call's executor if the verdict is `done`.
 //
-// If this node does not know the session, it looks the session up after a read barrier. If the session has
-// ended, the write's stored result is looked up in the same read snapshot, so that a retry still gets its
-// first result (rule 5). In that case `on_success` runs on the reading thread.
+// If this node does not know the session, it looks the session up after a read barrier. If that lookup shows
+// that the session has ended, nothing is proposed. The write may be a retry, which must still get its first
+// result (rule 5), so the node looks for a stored result in the read snapshot that it used for the lookup. If
+// the stored verdict is `done`, `on_success` runs on the thread that did the lookup, and not on the call's
+// executor.
 void write_as_session(const CallBasePtr& call, MakeCommand make_command, WriteCallback on_success);
 
 // Proposes a command that may need admin rights. This function does not check those rights itself:
