@@ -1,5 +1,6 @@
-// A Workload defines the unary gRPC call that a target makes: its method, its requests and how its responses
-// are checked. It does not depend on the gRPC client that makes the call. Not thread-safe.
+// A Workload defines the unary gRPC call that the benchmark makes through a Target (target.h): the call's
+// method, its requests and how its responses are checked. A Workload does not depend on the gRPC client that
+// makes the call. Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -45,7 +46,8 @@ class Workload {
                                                               std::unique_ptr<Workload> writes);
 
 // Returns an error message unless the repeated field `field_number` of an encoded response has kValuesPerRead
-// elements. The elements are only counted, because decoding them would take CPU time from the nodes.
+// elements. The elements are only counted, because decoding them would take CPU time from the nodes, which
+// run on the same machine as the benchmark.
 [[nodiscard]] std::string check_value_count(std::string_view response, int field_number);
 
 }  // namespace parley::bench

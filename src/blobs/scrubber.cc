@@ -13,8 +13,8 @@ using namespace std::chrono_literals;
 constexpr std::size_t kDeletesPerStep = 32;
 constexpr std::size_t kVerificationsPerStep = 4;
 constexpr std::size_t kMaxRoundFetches = 2;
-// After this many consecutive failures to store a fetched blob, the round stops fetching, because that would
-// only waste bandwidth.
+// After this many consecutive failures to store a fetched blob, the round stops fetching, because further
+// fetches would only waste bandwidth.
 constexpr unsigned kMaxStoreFailures = 8;
 constexpr auto kFetchPeerTimeout = 3s;
 constexpr auto kFetchTimeout = 30s;
@@ -117,9 +117,10 @@ void Scrubber::step() {
     end_round(*std::exchange(round_, std::nullopt));
   } else {
     round_->is_reading_state = true;
-    // From here on, the store protects newly written blobs from deletion, because the read of the state may
-    // not list them yet (rule 21). Blobs that were written earlier need no protection: their hashes were in
-    // the log before they were written, so the read includes them.
+    // The round now reads from the state which blobs are referenced. That list may lack a blob that is
+    // written from here on, so `store_` protects such blobs from deletion (rule 21). A blob that was written
+    // earlier needs no protection: its hash was in the log before the blob was written, so the list includes
+    // it.
     store_.begin_collecting();
     env_.read_referenced_blobs(round_->next_bucket);
   }

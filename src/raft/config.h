@@ -45,9 +45,10 @@ struct FlowConfig {
 struct Config {
   Member self;
   // The node with the highest priority should lead, once it has caught up. Nothing in src/raft reads this
-  // field. The caller must pass each node's priority to the leadership policies in a Candidacy
-  // (policy/candidacy.h). These policies act only through leadership transfers and the timing of campaigns,
-  // so a priority never lets a node with a shorter log win an election.
+  // field, so setting it has no effect by itself. The caller must put each node's priority into a Candidacy
+  // (policy/candidacy.h), and pass the candidacies to the leadership policies. These policies act only
+  // through leadership transfers and the timing of campaigns, so a priority never lets a node with a shorter
+  // log win an election.
   std::uint32_t priority = 0;
   TimingConfig timing;
   FlowConfig flow;

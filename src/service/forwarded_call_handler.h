@@ -1,7 +1,7 @@
-// ForwardedCallHandler serves the API calls that other nodes forward to this node, because their own state is
-// unusable (rule 16) or the call is an admin operation. They run like local calls, but are never forwarded
-// again. The Service owns the handler, and the node holds only a weak pointer to it. Thread-safe. Internal to
-// src/service.
+// ForwardedCallHandler serves the API calls that other nodes forward to this node. A node forwards a call if
+// its own state is unusable (rule 16), or if the call is an admin operation. Forwarded calls run like local
+// calls, but are never forwarded again. The Service owns the handler, and the node holds only a weak pointer
+// to it. Thread-safe. Internal to src/service.
 #pragma once
 
 #include <memory>

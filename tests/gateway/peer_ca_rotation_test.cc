@@ -68,7 +68,7 @@ TEST_F(PeerTransportRotation, ReplacesConnectionsWithoutLosingOrReorderingMessag
     while (!stop.stop_requested() && !HasFailure()) {
       sent += a_.peer->send(2, sent, 200'000) ? 1 : 0;
       // Keep up to 100 messages undelivered. That many fit into the link's queue, but not into the kernel's
-      // buffers.
+      // buffers. Messages are therefore still waiting in the queue while the connections are replaced.
       EXPECT_TRUE(wait_until([&] { return sent < b_.peer->recorder.received_from(1) + 100; }, 60s, 1ms));
     }
   });

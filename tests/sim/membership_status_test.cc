@@ -30,9 +30,9 @@ ReportedRoles reported_roles(const SimulatedNode& node) {
   return roles;
 }
 
-// Demoting two voters at once takes a joint configuration (tests/scenarios.md, J12). A node that was missing
-// from the status meanwhile would count as removed: calls from its web app would be rejected, and a CA
-// rotation would go on without it.
+// Demoting two voters at once takes a joint configuration (tests/scenarios.md, J12). If a node were missing
+// from the status during that configuration, it would count as removed: calls from its web app would be
+// rejected, and a CA rotation would go on without it.
 TEST(MembershipStatus, ListsVotersThroughoutTheirDemotion) {
   // With slow disks, the joint configuration lasts long enough for every node to publish a status.
   SimulatedCluster cluster({.nodes = 5, .log_write = {Duration(40'000), Duration(50'000)}}, {});
@@ -64,9 +64,10 @@ TEST(MembershipStatus, ListsVotersThroughoutTheirDemotion) {
       << "the leader enters the joint configuration and leaves it";
 }
 
-// The leader demotes voters that have been unresponsive for 10 seconds to learners (docs/protocol.md, rule
-// 12). With two of five voters down, a pause of any running node causes an election. If each election
-// restarted the 10 seconds, frequent pauses would prevent the demotion just when the cluster needs it most.
+// The leader demotes a voter to a learner once the voter has been unresponsive for 10 seconds
+// (docs/protocol.md, rule 12). With two of five voters down, a majority needs all three running nodes. A
+// pause of any of them therefore causes an election. If each election restarted the 10 seconds, frequent
+// pauses would prevent the demotion just when the cluster needs it most.
 TEST(MembershipStatus, FailedVotersAreDemotedDespiteFrequentElections) {
   SimulatedCluster cluster({.nodes = 5}, {});
   cluster.start();
@@ -109,8 +110,9 @@ TEST(MembershipStatus, JoiningNodeAllowsNoNewFormatUntilItsLogListsIt) {
   EXPECT_EQ(joining.status().newest_common_command, chat::kNewestCommand);
 }
 
-// When a read completes, the node's status must show voters that are at least as new as the read's position.
-// An upload relies on this to find out whether the voters have changed (docs/protocol.md, rule 20).
+// When a read completes, the node's status must show the set of voters that was in effect at the read's
+// position, or a later set. An upload relies on this to find out whether the voters have changed
+// (docs/protocol.md, rule 20).
 TEST(MembershipStatus, ShowsAMembershipChangeBeforeAReadSeesIt) {
   SimulatedCluster cluster({.nodes = 3}, {});
   cluster.start();

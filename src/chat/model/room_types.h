@@ -12,7 +12,8 @@
 namespace parley::chat {
 
 // A name as it is displayed, with a normalized key for comparing and searching. The key is computed before
-// the command is proposed, because nodes may have different versions of the Unicode tables.
+// the command is proposed, because nodes may have different versions of the Unicode tables. If each node
+// computed the key itself, the nodes could store different keys.
 struct NormalizedName {
   std::string shown;
   std::string key;

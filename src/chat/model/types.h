@@ -82,8 +82,8 @@ struct Quote {
   std::string sender_name;
   std::string text;
   std::int64_t sent_at_unix_ms = 0;
-  // Set only in a quote that several viewers share, as in an event. It lists the accounts of a direct
-  // conversation that cannot see the quoted message, and must therefore get only `id`.
+  // Set only in a quote that several viewers share, as in an event. It lists which of a direct conversation's
+  // accounts cannot see the quoted message. Those accounts must get only the quote's `id`.
   std::vector<AccountId> hidden_from;
   bool operator==(const Quote&) const = default;
 };

@@ -23,7 +23,8 @@ struct BitPosition {
 };
 
 // Returns the position of one of a term's bits in a filter of `size` bytes. All positions derive from the two
-// halves of one hash (double hashing). The multiplication scales a 32-bit value to the size of the filter.
+// halves of one hash (double hashing). The resulting 32-bit `value` is scaled to the filter's number of bits
+// by multiplying by that number and dividing by 2^32.
 BitPosition bit_position(TermHash term, std::uint32_t probe, std::size_t size) {
   const std::uint64_t hash = std::to_underlying(term);
   const auto value = static_cast<std::uint32_t>(hash + probe * (hash >> 32U));

@@ -33,8 +33,8 @@ constexpr std::size_t kChecksumHeaderBytes = 16;  // Magic, the WAL's salt, and 
 // Sizes and offsets from the section "The WAL File Format" of SQLite's documentation.
 constexpr std::size_t kFrameBytes = kFrameHeaderBytes + PageChecksums::kPageBytes;
 constexpr std::size_t kSaltOffset = 16;
-// The WAL index begins with two copies of its header. See "The WAL-Index File Format" in SQLite's
-// documentation.
+// The WAL index begins with two copies of its header, and this is the size of both together. See "The
+// WAL-Index File Format" in SQLite's documentation.
 constexpr std::size_t kWalIndexHeaderBytes = 96;
 constexpr std::size_t kFrameSaltOffset = 8;
 constexpr std::size_t kMaxUnsyncedBytes = 512UL * 1024;
@@ -99,8 +99,9 @@ std::optional<std::string> cleared_page(DatabaseChecksums& database, std::size_t
 }
 
 // Returns whether the page matches its checksum, either as it is or with its unallocated space zeroed.
-// ChecksumVfs::clear_stored_pages() saves the new checksum before it rewrites a page, so a concurrent read,
-// or a read after a crash, may find the new checksum with an old or partly rewritten page.
+// The second form is needed because of ChecksumVfs::clear_stored_pages(). That method first saves the
+// checksum of the zeroed page, and only then writes the zeroed page. A concurrent read, or a read after a
+// crash, may therefore find the new checksum with a page that is not yet zeroed, or only partly.
 bool verify_page(DatabaseChecksums& database, std::size_t page, std::string_view bytes) {
   if (database.pages.verify(page, bytes)) {
     return true;
@@ -138,8 +139,8 @@ struct ChecksumVfs::State {
   std::map<std::string, std::weak_ptr<DatabaseChecksums>> databases;  // By path; guarded by mutex.
 };
 
-// The callbacks of the VFS. SQLite allocates szOsFile bytes for each open file. They hold a Slot, followed by
-// the file object of the wrapped VFS.
+// The callbacks of the VFS. SQLite allocates szOsFile bytes for each open file. Those bytes hold a Slot,
+// followed by the file object of the wrapped VFS.
 struct ChecksumVfs::State::Callbacks {
   enum class Kind : std::uint8_t { other, database, wal };
   struct OpenFile {
@@ -215,15 +216,17 @@ struct ChecksumVfs::State::Callbacks {
         is_intact = database.frames.verify(*frame, bytes);
       } else if (const auto whole_frame =
                      frame_at(at + kFrameHeaderBytes, bytes.size() - kFrameHeaderBytes)) {
-        // SQLite reads a whole frame, with its header, when it recovers the WAL. It verifies such a frame
-        // with its own checksums, so the page's checksum is only recorded here.
+        // SQLite reads a whole frame, with its header, when it recovers the WAL. SQLite verifies such a frame
+        // itself, with the checksums of its WAL format. This code therefore records the page's checksum
+        // without verifying the page.
         database.frames.record(*whole_frame, bytes.substr(kFrameHeaderBytes));
       }
     } else if (const auto page = page_at(at, bytes.size()); page && database.is_checked) {
       is_intact = verify_page(database, *page, bytes);
       if (!is_intact && database.frames.matches_any_page(bytes)) {
-        // The page equals a frame of the WAL, so it is not damaged: another process, such as the sqlite3
-        // shell, has checkpointed the WAL.
+        // The page does not match its checksum, but it equals a frame of the WAL, so it is not damaged.
+        // Another process, such as the sqlite3 shell, has checkpointed the WAL without updating the
+        // checksums.
         database.pages.record(*page, bytes);
         is_intact = true;
       }
@@ -287,7 +290,8 @@ struct ChecksumVfs::State::Callbacks {
       open.database->salt = salt_of(bytes);
       if (open.database->has_new_frames.exchange(false)) {
         // The WAL is restarting although this process has not checkpointed its frames. Another process must
-        // have done that, so the page checksums are outdated.
+        // have checkpointed them. That process changed the database's pages without updating their checksums,
+        // so the checksums are outdated.
         return code == SQLITE_OK ? open.state->discard_checksums(open.path, *open.database) : code;
       }
     } else if (open.kind == Kind::database) {
@@ -432,10 +436,10 @@ std::shared_ptr<DatabaseChecksums> ChecksumVfs::State::get_or_load(const std::st
 }
 
 // Loads the checksum file if it is recent enough. The file's header holds the salt of SQLite's WAL at the
-// time of saving, and SQLite increments that salt whenever it restarts its WAL. If the saved salt is the
-// current or the previous one, only the pages in the current WAL can have changed since the file was saved.
-// Their checksums are discarded, because it is unknown which of those pages have already reached the database
-// on disk.
+// time of saving, and SQLite increments that salt whenever it restarts its WAL. The file is saved just before
+// each restart. So if the saved salt is the current or the previous one, only the pages in the current WAL
+// can have changed since the file was saved. The checksums of those pages are discarded, because it is
+// unknown which of those pages have already reached the database on disk.
 void ChecksumVfs::State::load(const std::string& path, DatabaseChecksums& database) const {
   const auto wal = VfsFile::open(*real, path + std::string(kWalSuffix));
   const std::string wal_header = wal ? wal->read(0, kWalHeaderBytes) : "";

@@ -29,8 +29,8 @@ struct HookArgs {
 using HookArgsPtr = std::shared_ptr<HookArgs>;
 
 // Returns the text that precedes a hook's secret in the output: the start of the URL for an incoming hook,
-// and nothing for the other kinds. Call this before the write, because the secret would be lost if this
-// lookup failed after the write.
+// and nothing for the other kinds. Call this function before the request that creates the secret. The server
+// returns the secret only once, so the secret would be lost if this function failed afterwards.
 std::expected<std::string, ExitCode> find_secret_prefix(RpcHelper& rpc, v1::HookKind kind) {
   if (kind != v1::HOOK_KIND_INCOMING) {
     return std::string();
@@ -125,8 +125,8 @@ ExitCode list_hooks(RpcHelper& rpc, const HookArgs&) {
   if (!response) {
     return response.error();
   }
-  // Each hook's deliveries take one call, which can last 2 seconds while a node does not respond. The
-  // deadline keeps a long list from taking minutes.
+  // print_last_failure() makes one API call for each hook, and each call can last 2 seconds while a node does
+  // not respond. The deadline keeps a long list of hooks from taking minutes.
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   int unchecked = 0;
   for (const v1::Hook& hook : response->hooks()) {

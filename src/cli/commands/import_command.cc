@@ -111,9 +111,9 @@ ExitCode import_or_abandon(const CliContext& context, const ImportArgs& args) {
                                             : "FILE is required; name the export to import");
   }
   Progress progress(args.abandons ? "waiting for a response" : "listing the export's files");
-  // An import can be resumed from any point, so it is safe to exit at once on an interrupt. print_above()
-  // erases the progress line from the terminal, and lets the signal that has arrived terminate the process.
-  // It is called only for these effects, so it prints nothing.
+  // An import can be resumed from any point, so it is safe to exit at once on an interrupt. The callback
+  // exits by calling print_above() with nothing to print. That method erases the progress line from the
+  // terminal, and then lets the signal that caused the interrupt terminate the process.
   const std::stop_callback on_interrupt(progress.interrupt_handler().stop_token(), [&] {
     if (!args.options.files.is_dry_run && !args.abandons && !context.json()) {
       progress.print_notice(resume_advice(args));

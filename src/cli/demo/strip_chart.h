@@ -9,8 +9,8 @@
 namespace parley::demo {
 
 // Draws one bar, one character wide, for each count, and returns the `rows` lines, top first. Bar heights are
-// in eighths of a row, and a nonzero count gets at least one eighth. A count of `top` (at least 1) or more
-// fills all rows.
+// in eighths of a row, and a nonzero count gets at least one eighth. A bar fills all rows if its count is
+// `top` or more. `top` must be at least 1.
 [[nodiscard]] std::vector<std::string> draw_bars(const std::vector<std::uint32_t>& counts, std::uint32_t top,
                                                  std::size_t rows);
 

@@ -20,8 +20,8 @@ enum class Membership : std::uint8_t {
 
 class VoterTracker {
  public:
-  // Records that a new or wiped node starts without data. Until a wiped node is admitted again, the leader
-  // still lists its previous incarnation.
+  // Records that a new or wiped node starts without data. The leader's list of members does not reveal a
+  // wipe, because it still shows the node's previous incarnation until the node is admitted again.
   void on_started_empty(int node);
 
   struct Change {

@@ -87,8 +87,8 @@ class EventLoop : public service::Executor {
   void run_thread();
   void wait_for_wakeup();
   void run_posted_tasks();
-  // Returns false if work for clients is queued, so that the loop must not sleep. Otherwise returns true, and
-  // makes the next post_for() wake the loop.
+  // Returns false if work for clients is queued, in which case the loop must not sleep. Otherwise returns
+  // true, and makes the next post_for() wake the loop.
   [[nodiscard]] bool prepare_to_sleep();
   void run_slice(TaskKind kind, std::chrono::microseconds length);
   void run_deferred_tasks();

@@ -36,8 +36,8 @@ namespace asio = boost::asio;
 using asio::posix::stream_descriptor;
 using Clock = std::chrono::steady_clock;
 
-// The Listener checks the timeouts of connections periodically, in tick(). These are the time between two
-// ticks, and the time that one tick may spend handling timeouts.
+// The Listener checks the timeouts of connections periodically, in tick(). kTimerTick is the time between two
+// ticks. kTimerTickSlice is the time that one tick may spend handling timeouts.
 constexpr auto kTimerTick = std::chrono::milliseconds(100);
 constexpr auto kTimerTickSlice = std::chrono::milliseconds(2);
 // Checking thousands of connections would block the thread for many milliseconds. A tick therefore checks
@@ -51,7 +51,7 @@ constexpr auto kAcceptWarningInterval =
 constexpr int kMaxAcceptsPerWakeup = 64;
 constexpr std::size_t kScratchBytes = 64UL * 1024;
 // The file descriptors that client connections may not use, so that they remain for the log, the state and
-// peers. If RLIMIT_NOFILE is less than twice this number, half of it is reserved instead.
+// peers. If RLIMIT_NOFILE is less than twice this number, half of RLIMIT_NOFILE is reserved instead.
 constexpr std::size_t kReservedDescriptors = 512;
 // An RLIMIT_NOFILE below this value causes a warning.
 constexpr std::size_t kLowDescriptorLimit = 4'096;
@@ -294,8 +294,8 @@ void Listener::State::log_plaintext_client(const std::string& host) const {
 }
 
 // Handles a failure of accept(). An interrupted call or an aborted connection is ignored. After other errors,
-// such as running out of descriptors, accepting pauses briefly. Otherwise the pending connections would keep
-// the listening socket readable, and the loop would spin.
+// such as running out of descriptors, the listener stops accepting connections for a short time. Without that
+// pause, the pending connections would keep the listening socket readable, and the loop would spin.
 void Listener::State::on_accept_error(int error) {
   if (error == ECONNABORTED || error == EINTR || error == EPROTO) {
     return;

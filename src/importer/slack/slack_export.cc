@@ -169,8 +169,8 @@ class SlackExportReader {
     return {};
   }
 
-  // Returns the paths of the files with messages, by folder. Reports any other file, unless it is a list or
-  // an attachment.
+  // Returns the paths of the files with messages, by folder. Adds any other file to the import's report as
+  // unsupported, unless the file is an attachment or one of the export's lists of users and conversations.
   std::map<std::string_view, std::vector<std::string_view>> find_day_files() {
     std::map<std::string_view, std::vector<std::string_view>> by_folder;
     for (const auto& [path, entry] : archive_.entries()) {

@@ -36,8 +36,8 @@ struct Commit {
 };
 PARLEY_LAB_JSON(Commit, id, request)
 
-// The messages of the design's five calls follow. Each request is followed by its reply, or has a comment
-// that names the reply.
+// The design has five calls, and the structs below are their messages. A reply's struct is declared directly
+// after its request's struct, unless a comment on the request names the reply.
 
 struct Heartbeat {
   static constexpr bool kIsPeriodic = true;

@@ -23,8 +23,9 @@ struct Execute {
 };
 PARLEY_LAB_JSON(Execute, client, sequence, request)
 
-// The reply of a server that does not lead. The client should retry with the same `sequence`, because a write
-// may have entered the log before the server lost its leadership.
+// The reply of a server that does not lead. A write may have entered the log before the server lost its
+// leadership. The client should therefore retry with the same `sequence`, so that the write is not executed
+// twice.
 struct NotLeader {
   std::optional<ServerId> leader;
 };

@@ -6,8 +6,8 @@
 // search first spends a limited time on updating the index. If that time is not enough, the Searcher indexes
 // the remaining messages afterwards, even on a busy node.
 //
-// Any thread may call submit(). A search's callback runs on the search thread, unless submit() or stop()
-// fails the search.
+// Any thread may call submit(). A search's callback normally runs on the search thread. If submit() or stop()
+// fails the search, the callback runs on the thread that called that method.
 #pragma once
 
 #include <functional>

@@ -20,8 +20,9 @@ void BlobPlacement::on_range(base::Result<ChunkRange> range, blobs::BlobService&
     surplus = count_surplus(*range, service);
   }
   ExternalStore* const store = external_;
-  // Keep all local copies while the node is catching up, because becoming ready must not wait for the file
-  // store. Also keep them while a backup is running, because the scrubber then deletes nothing anyway.
+  // Deleting a local copy requires checking the file store first. Keep all local copies while the node is
+  // catching up, because becoming ready must not wait for that check. Also keep them while a backup is
+  // running, because the scrubber then deletes nothing anyway.
   if (surplus.empty() || store == nullptr || service.is_behind() || is_backup_open_) {
     service.scrubber().on_referenced_blobs(range->referenced);
     return;

@@ -6,7 +6,8 @@
 // - A chunk that belongs on the nodes stays on the list unchanged.
 // - A chunk that this node has just found in the file store, or uploaded to it, is removed from the list, so
 //   the scrubber deletes its blob.
-// - Any other chunk is marked as not stored, so the scrubber neither fetches nor deletes its blob.
+// - Any other chunk stays on the list, so the scrubber does not delete its blob. The chunk's flag
+//   ReferencedBlob::is_stored is set to false, so the scrubber does not fetch the blob either.
 //
 // A blob that is uploaded again after the list was read is safe, because the scrubber never deletes a blob
 // that was written since then (rule 21). Used on the blob thread, except where a method says otherwise.

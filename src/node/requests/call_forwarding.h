@@ -30,7 +30,8 @@ struct CallLimits {
   // The delay before retrying a call that the leader could not serve.
   std::chrono::milliseconds retry_delay{100};
   // An idempotent call is sent again after this long without a reply, because the reply may have been lost.
-  // The interval should exceed the time to queue and run a password check, so that slow calls are not resent.
+  // A call that is merely slow should not be sent again. The interval should therefore exceed the time that a
+  // slow call, such as a login, takes to queue and run its password check.
   std::chrono::milliseconds resend_interval{6000};
 };
 

@@ -24,8 +24,8 @@ class SnapshotThread {
 
   // Queues a job. If the queue is full, returns false and leaves `job` unchanged.
   [[nodiscard]] bool submit(SnapshotJob& job) { return queue_.try_push(std::move(job)); }
-  // Finishes the queued jobs and joins the thread. The verification of a snapshot is cancelled, because it
-  // can take long.
+  // Runs the queued jobs and joins the thread. A job that verifies a received snapshot is cancelled instead
+  // of run to its end, because verifying can take a long time.
   void stop();
 
  private:

@@ -277,9 +277,10 @@ class BackupTask::Scheduler {
   // The following fields are used only by run_once().
   std::optional<base::Position> watched_version_;
   std::int64_t watched_since_unix_s_ = 0;
-  // The BackupLease::token with which this node last tried to take the backup lease, while it is unknown
-  // whether that write succeeded. If the token later appears in the record, this node holds the lease and
-  // starts the backup.
+  // A node takes the backup lease by writing a random BackupLease::token to the backup record. That write can
+  // return an error and still take effect. This field keeps the token of this node's last such write until
+  // the backup starts. If the token later appears in the backup record, this node holds the lease and starts
+  // the backup.
   std::optional<std::uint64_t> unconfirmed_token_;
   std::optional<FinishedAttempt> unreported_;  // A result that could not be written to the record yet.
 };

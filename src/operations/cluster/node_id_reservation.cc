@@ -12,7 +12,8 @@ namespace {
 // The name of the cluster record that holds the highest reserved id, in decimal.
 constexpr std::string_view kReservedIdRecord = "node-id/highest-reserved";
 // How many times a reservation is tried if its compare-and-set conflicts. Each conflict means that another
-// reservation succeeded, so this many concurrent reservations all succeed.
+// reservation succeeded. Among N concurrent reservations, each one therefore needs at most N attempts, so all
+// of them succeed if N is within this limit.
 constexpr int kMaxReservationAttempts = 64;
 
 base::Result<base::NodeId> try_to_reserve_node_id(ClusterAccess& cluster) {

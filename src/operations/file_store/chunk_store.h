@@ -1,10 +1,10 @@
 // ChunkStore reads and writes the chunks of files as objects in the file store.
 //
-// An object is named FOLDER/XX/HASH.POSITION. FOLDER belongs to one cluster, and XX is the chunk's bucket.
-// Before an upload, the node makes a linearizable read of the state, which already refers to the chunk.
-// POSITION is the log position of that read. A DELETE request can reach the server long after it was sent.
-// The position keeps such a request from removing a chunk that was uploaded again in the meantime, because
-// the new object has a different name.
+// An object is named FOLDER/XX/HASH.POSITION. FOLDER belongs to one cluster, and XX is the chunk's bucket:
+// the first byte of its hash, in hexadecimal. A node uploads a chunk only once the state refers to that
+// chunk, and makes a linearizable read of the state before the upload. POSITION is the log position of that
+// read. A DELETE request can reach the server long after it was sent. The position keeps such a request from
+// removing a chunk that was uploaded again in the meantime, because the new object has a different name.
 //
 // Thread-safe. The methods block. If the server fails, the error has the reason kStoreUnavailable, and a
 // message that is meant for the operator only.

@@ -2,10 +2,10 @@
 // node's chunks before the node deletes its own copies. After either function, the store may hold the only
 // copy of a chunk (docs/protocol.md, rule 24).
 //
-// Meanwhile, the cluster may begin to move all files from the store back to the nodes. Such a move could miss
-// an object that is written while the move runs. Both functions therefore make a linearizable read after
-// writing, to check that no such move has begun in the meantime. Only if this check succeeds do they report
-// that the nodes need no copy.
+// While either function runs, the cluster may begin to move all files from the store back to the nodes. Such
+// a move could miss an object that is written while the move runs. Both functions therefore make a
+// linearizable read after writing, to check that no such move has begun in the meantime. Only if this check
+// succeeds do they report that the nodes need no copy.
 //
 // Both functions block.
 #pragma once

@@ -51,8 +51,9 @@ class AttemptRunner::Mailbox {
  public:
   explicit Mailbox(std::function<void()> wake) : wake_(std::move(wake)) {}
 
-  // A timeout does not wake the delivery task, which finds the event at its next poll. Otherwise each request
-  // to a hanging receiver would make the task run an extra round.
+  // Queues `event` and wakes the delivery task, unless the event reports that a request timed out. The task
+  // finds such an event at its next poll. If these events woke the task too, each request to a hanging
+  // receiver would make the task run an extra round.
   void post(AttemptEvent event) {
     const std::scoped_lock lock(mutex_);
     if (!wake_) {
@@ -240,8 +241,9 @@ void AttemptRunner::on_call_response(Running& running, const outbound::Result& r
 }
 
 // Posts the reply in a hook's response, if there is one. The call counts as delivered only once the reply has
-// been posted or refused for good, so a failover loses no reply. If the call is repeated, the idempotency key
-// keeps the reply from being posted twice.
+// been posted or refused for good. If the leader fails before that, the next leader repeats the call, so no
+// reply is lost. The reply is posted with an idempotency key made from the id of the message that it answers,
+// so a repeated call does not post the reply twice.
 void AttemptRunner::post_reply(Running& running, const outbound::Response& response) {
   auto reply = webhooks::read_reply(response, service::name_resolver());
   if (!reply || !*reply) {

@@ -113,8 +113,9 @@ std::chrono::milliseconds KeyStore::run_once(const std::stop_token& /*stop*/) {
   if (repaired) {
     return std::chrono::seconds(5);
   }
-  // Log each new error once, with two exceptions. Losing a compare-and-set to another node is normal, and
-  // other parts of this node already report when the cluster is unavailable.
+  // Log each new error once. Do not log a compare-and-set that was lost to another node, because that is
+  // normal. Do not log that the cluster is unavailable either, because other parts of this node already
+  // report that.
   const base::Error& error = repaired.error();
   if (error.reason != kRecordChanged && error.code != base::Code::unavailable &&
       std::exchange(last_warning_, error.message) != error.message) {

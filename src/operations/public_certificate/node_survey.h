@@ -31,8 +31,8 @@ struct NodeSurvey {
                                       const std::stop_token& stop);
 
 // Returns true if this node is the one that should obtain and renew the certificate for `domain`. That is the
-// leader's job. If the leader does not use ACME for this domain, it is the job of the live node with the
-// lowest id that does.
+// leader's job. If the leader does not use ACME for this domain, the job goes to one of the live nodes that
+// use ACME for it: the node with the lowest id.
 [[nodiscard]] bool is_responsible(ClusterAccess& cluster, const std::string& domain,
                                   const std::stop_token& stop);
 

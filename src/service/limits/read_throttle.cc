@@ -52,8 +52,9 @@ bool ReadThrottle::admit(const Key& key, Start start) {
   return true;
 }
 
-// A read can finish inside its own `start` callback, which calls this function again. `is_starting` makes
-// that nested call return at once, so the loop below replaces what would be a deep recursion.
+// A read can finish inside its own `start` callback. The read then releases its Permit, and Permit::release()
+// calls this function again. `is_starting` makes that nested call return at once, so the loop below replaces
+// what would be a deep recursion.
 void ReadThrottle::start_waiting(const Key& key, Reads& reads, std::unique_lock<std::mutex>& lock) {
   if (std::exchange(reads.is_starting, true)) {
     return;

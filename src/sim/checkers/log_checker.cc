@@ -245,9 +245,10 @@ void LogChecker::on_send(const raft::Message& message) {
   }
 }
 
-// Checks that a member votes only once in a term, and stores its vote before it sends it. That includes the
-// vote for itself that a candidate's request implies. Otherwise the candidate could crash, campaign again in
-// the same term with a shorter log, and count a vote that was granted to the longer log.
+// Checks that a member votes only once in a term, and stores its vote before it sends it. A candidate's
+// request for votes implies a vote for itself, so the candidate must store that vote before it sends the
+// request. If it did not, it could crash, lose its unsynced entries, and campaign again in the same term. It
+// could then count a vote that was granted for the longer log that it had before the crash.
 void LogChecker::check_vote(const raft::Message& message, const DiskModel& disk) {
   const auto* response = std::get_if<raft::VoteResponse>(&message.body);
   if (response != nullptr && !response->granted) {

@@ -118,8 +118,8 @@ raft::MembershipPolicyLimits policy_limits_for(const SeedFeatures& features) {
   return limits;
 }
 
-// Returns the log retention for a run. Half of the seeds with `purges_often` use the default size limits, so
-// that only purge rounds compact their logs.
+// Returns the log retention for a run. Half of the seeds with `purges_often` use the default size limits. A
+// run never reaches those limits, so only purge rounds compact the logs of these seeds.
 node::LogRetention draw_retention(std::uint64_t seed) {
   if (!features_of(seed).purges_often) {
     return kShortLog;

@@ -63,8 +63,8 @@ class LiteralEscaper {
 
  private:
   // Whether a URL starts at `at`. An "@" in a URL is not escaped, because the node skips URLs when it looks
-  // for mentions. If this function accepted text that the node does not take for a URL, an "@" in that text
-  // could become a mention.
+  // for mentions. This function must therefore accept only text that the node also takes for a URL. Otherwise
+  // an unescaped "@" in that text could become a mention.
   [[nodiscard]] bool starts_url(std::size_t at) const {
     return is_one_of(line_.before(at), " \t([<\"'*~") && base::starts_with_web_scheme(text_.substr(at));
   }

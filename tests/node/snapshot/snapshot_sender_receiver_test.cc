@@ -41,8 +41,8 @@ class SnapshotSenderTest : public ::testing::Test {
       sender_.on_request(from, {.snapshot_id = 17, .offset_bytes = piece * kSnapshotPieceBytes}, core_, now_);
     }
   }
-  // Runs iterations of the core loop that are `gap` apart and commit `entries` each. Returns the number of
-  // pieces that are sent.
+  // Runs iterations of the core loop, `gap` apart. Each iteration advances the commit index by `entries`.
+  // Returns the number of pieces that are sent.
   std::size_t run_loop(int iterations, milliseconds gap, std::uint64_t entries) {
     ports_.jobs.clear();
     for (int i = 0; i < iterations; ++i, now_ += gap) {

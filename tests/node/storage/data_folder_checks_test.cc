@@ -35,8 +35,9 @@ StartupIdentity started_as(std::uint32_t id, const std::vector<std::uint32_t>& l
   return identity;
 }
 
-// An operator tries a node alone, and then restarts it with a `--cluster` list. If this were allowed, the
-// node would remain a separate cluster, and users would register there.
+// An operator first runs a node as a single-node cluster, and then restarts it with a `--cluster` list. If
+// this were allowed, the node would remain a separate cluster. Users would register on that node, and their
+// accounts would not exist in the listed cluster.
 TEST(DataFolderChecks, RejectsClusterListForNodeBootstrappedAlone) {
   for (const auto& identity : {started_as(1, {1, 2, 3}), started_as(1, {1, 2}), started_as(2, {1, 2, 3})}) {
     EXPECT_THAT(check_folder_owner("data", folder_of(1, {1}), identity).value_or(""),

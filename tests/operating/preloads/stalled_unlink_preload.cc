@@ -1,6 +1,6 @@
-// A library for LD_PRELOAD that imitates a stalled disk for one operation. While the file FILE.stall exists,
-// unlink(FILE) blocks, for up to five minutes. It creates FILE.stalled first, so that a test can wait until
-// the call has begun.
+// A library for LD_PRELOAD that imitates a stalled disk for one operation. For any path FILE, unlink(FILE)
+// blocks while the file FILE.stall exists, for up to five minutes. Before it blocks, unlink() creates the
+// file FILE.stalled, so that a test can wait until the call has begun.
 #include <fcntl.h>
 #include <unistd.h>
 

@@ -1,7 +1,7 @@
 // ActivityTable holds each account's activity items, the counters of those items, and the account's
 // departures from rooms. An item is *obsolete* if its account has left the room since it got the item
-// (chat/tables/attention/membership_key.h). The tables exist from state format 5 on. Private to chat, and
-// used only on the thread that owns the Store.
+// (chat/tables/attention/membership_key.h). The SQL tables for these three kinds of data exist from state
+// format 5 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <cstdint>
