@@ -20,8 +20,9 @@ struct RequestId {
   [[nodiscard]] std::int64_t unix_ms() const;
 };
 
-// `random` supplies the 74 random bits. The RFC's 12-bit field rand_a comes from the first two bytes, and the
-// 62-bit field rand_b from the other eight.
+// Builds a UUIDv7, which contains the time and 74 random bits. RFC 9562 divides those bits into two fields.
+// The 12-bit field rand_a comes from the first two bytes of `random`, and the 62-bit field rand_b from the
+// other eight.
 [[nodiscard]] RequestId make_request_id(std::int64_t unix_ms, const std::array<std::uint8_t, 10>& random);
 
 // Parses 8-4-4-4-12 hex digits in upper or lower case. The UUID must have version 7 and the variant bits 10.

@@ -106,8 +106,9 @@ base::Position RetryQueue::taken_through(const chat::Notice& notice) const {
 }
 
 // Appends the notice, and then merges queue entries that have the same subject as the notice. Two entries can
-// merge only if their read waits end at the same time, or if both waits are over. So this call may also merge
-// two older entries whose waits have ended since they were added.
+// merge only if their read waits end at the same time, or if both waits are over. Two older entries may thus
+// have stayed separate because their waits ended at different times. If both waits are over by now, this call
+// may merge those entries too.
 bool RetryQueue::add_push(const chat::Notice& notice, bool is_online, Now now) {
   // The notice is appended before merging, so a full queue briefly holds one extra entry. Reserve exactly
   // that much, because push_back() would double the vector's memory.

@@ -24,9 +24,9 @@ std::string shared_delivery_subject(const DeliveryState& state) {
   return std::string(is_about_hooks ? kWebhooksSubject : kPushSubject);
 }
 
-// Returns a remark if the keys are stored unencrypted, as they are in a cluster without TLS. Running without
-// TLS is the operator's choice and not a fault, so the caller appends the remark to an `ok` finding instead
-// of reporting a warning.
+// Returns a remark if the VAPID key and the root key are stored unencrypted, as they are in a cluster without
+// TLS. Running without TLS is the operator's choice and not a fault, so the caller appends the remark to an
+// `ok` finding instead of reporting a warning.
 std::string remark_about_keys(const DeliveryState& state) {
   return state.keys == DeliveryState::Keys::unsealed
              ? "; the signing keys are not encrypted in the data folders, because the cluster accepts "

@@ -19,8 +19,8 @@ struct NodeAddresses {
   // Returns true if all three addresses are loopback addresses. The checks then do not warn about missing
   // TLS.
   [[nodiscard]] bool are_all_loopback() const;
-  // Returns true if the node's peer address is on the network, but its client address is a loopback address.
-  // Another machine that dialled that client address would reach its own node instead.
+  // Returns true if the node's client address is a loopback address, but its peer address is not. Another
+  // machine that dialled that client address would connect to itself, and not to this node.
   [[nodiscard]] bool hides_client_port() const;
 };
 

@@ -16,8 +16,8 @@ struct RestartSituation {
   std::uint32_t self = 0;
   bool is_leader = false;
   // The commit index of `self`, read before the other nodes were asked for their reports. A peer's lag is
-  // measured against it. Because it is read first, entries that are committed while the reports are collected
-  // do not count as lag.
+  // measured against this index. Because the index is read first, entries that are committed while the
+  // reports are collected do not count as lag.
   std::uint64_t commit_index = 0;
   std::vector<NodeObservation> nodes;  // All members, including `self`. Empty if it has no cluster yet.
   bool is_changing_membership = false;

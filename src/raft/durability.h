@@ -40,13 +40,13 @@ class Durability {
   void truncate_from(Index index);
   // Records that batch `number` and all earlier batches are stored. Returns the index up to which the log is
   // now stored, which excludes entries that were overwritten while these batches were in flight. Returns
-  // nullopt if the batch was already reported.
+  // nullopt if an earlier call has already recorded batch `number` as stored.
   [[nodiscard]] std::optional<Index> finish_batch(std::uint64_t number);
 
   // Holds `message` until all changes made so far are stored. If `needs_batch` is true, some changes are not
-  // in a batch yet, and the message waits for the next batch. Otherwise it waits for the newest batch. If the
-  // most recently held message waits for the same batch, and `message` makes it redundant (see
-  // says_it_all()), `message` replaces it.
+  // in a batch yet, so `message` waits for the next batch that will be started. Otherwise `message` waits for
+  // the batch that was started last. `message` replaces the most recently held message if both wait for the
+  // same batch and `message` makes the held message redundant (see says_it_all()).
   void hold(Message message, bool needs_batch);
   // Removes and returns the held messages whose batch is stored, in order.
   [[nodiscard]] std::vector<Message> release();

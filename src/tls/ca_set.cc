@@ -82,8 +82,8 @@ Result<void> remove_matching(const std::string& folder, bool (*matches)(std::str
 }
 
 // Makes space for one more offer. Offers can pile up, because a failed attempt to start a rotation can leave
-// one behind. The folder must still hold several, because nodes may start rotations at the same time, and any
-// of those rotations may succeed.
+// one behind. Keeping only the newest offer would not be enough, because several nodes may start rotations at
+// the same time, and any of those rotations may succeed.
 void remove_oldest_offers(const std::string& folder) {
   constexpr std::size_t kMaxOffers = 16;
   std::error_code ignored;
@@ -102,9 +102,10 @@ void remove_oldest_offers(const std::string& folder) {
 // Finishes switching to the new CA in a CA rotation, if a switch has begun: writes `current` to authority.key
 // and authority.crt, and deletes next-authority.pem, which holds the new CA until then.
 //
-// A crash between writing the key and the certificate would leave a pair that does not match. So a switch
-// begins by saving the old CA as previous-authority.pem. While that file and next-authority.pem both exist,
-// load() ignores authority.key and authority.crt, and reads the current CA from next-authority.pem.
+// A crash between writing the key and the certificate would leave a pair that does not match. load() must
+// therefore be able to detect an unfinished switch. A switch begins by saving the old CA as
+// previous-authority.pem, so the switch is unfinished while that file and next-authority.pem both exist.
+// load() then ignores authority.key and authority.crt, and reads the current CA from next-authority.pem.
 Result<void> complete_switch(const std::string& folder, const CertificateAuthority& current) {
   if (!file_exists(next_ca_file(folder)) || !file_exists(previous_ca_file(folder))) {
     return {};

@@ -39,8 +39,8 @@ std::expected<outbound::Request, std::string> build_request(const Subscription& 
     return std::unexpected(payload.error());
   }
   const std::chrono::seconds time_to_live = std::clamp(options.time_to_live, kMinTimeToLive, kMaxTimeToLive);
-  // The optional Topic header, with which a push replaces an undelivered one, is not sent. Apple rejects some
-  // of its values, and it is not encrypted, so the push service could read it.
+  // The optional Topic header, with which a push replaces an undelivered one, is not sent. Apple's push
+  // service rejects some Topic values. The header is also not encrypted, so any push service could read it.
   return outbound::Request{
       .method = "POST",
       .url = subscription.endpoint(),

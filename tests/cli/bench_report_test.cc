@@ -151,7 +151,7 @@ TEST_F(OutageDetectorTest, LeaderChangeIsReportedEvenWithShortGap) {
 }
 
 // The detector sees the new leader before that leader has acknowledged any write, so the gap is still open.
-// It must wait for the gap to end, and then report it together with the change of leader.
+// The detector must wait for the gap to end, and then report the gap together with the change of leader.
 TEST_F(OutageDetectorTest, GapThatOutlastsElectionIsAttributedToIt) {
   (void)detector_.take_completed(leadership(2, 7, 900), no_gap_);
   detector_.add({{at(980), at(1'000)}});

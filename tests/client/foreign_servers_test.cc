@@ -257,7 +257,8 @@ TEST(ForeignServers, PrefersNodeErrorToPeerPortErrorIfAllAreForeign) {
 }
 
 // The only node that responds belongs to another cluster, and rejects the token with TOKEN_MALFORMED. The
-// client must not report that error, because the dead node may belong to its own cluster and come back.
+// server list also contains a dead node. The client must not report TOKEN_MALFORMED, because the dead node
+// may belong to the client's cluster and may come back.
 TEST(ForeignServers, ReportsNoConnectionIfOnlyOwnNodeIsDead) {
   FixedStatusNode other(foreign_token_status());
   const ScriptedServer first(other.script());

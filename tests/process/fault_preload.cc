@@ -85,8 +85,9 @@ FaultControl* fault_control() {
   return mapped;
 }
 
-// Null until this library's initializers have run. A sanitizer's allocator reads the monotonic clock before a
-// file can be mapped, so that clock uses this pointer instead of fault_control().
+// Null until this library's initializers have run. For the monotonic clock, offset_ns() uses this pointer
+// instead of calling fault_control(). The first call of fault_control() maps a file, and a sanitizer's
+// allocator reads the monotonic clock so early in the process that no file can be mapped yet.
 const FaultControl* const control_once_loaded = fault_control();
 
 bool is_wall_clock(clockid_t clock) { return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE; }
@@ -132,10 +133,11 @@ bool is_log_file(int file) {
   return size > 0 && std::string_view(path.data(), static_cast<std::size_t>(size)).contains("/log/");
 }
 
-// Tracks the unsynced pages of one log file. The on-disk content of each such page is saved in a file named
-// INODE-PAGE with one of these extensions:
+// Tracks the unsynced pages of one log file. A copy of each such page's on-disk content is saved, so that a
+// test can simulate a power failure. The copy is a file named INODE-PAGE with one of these extensions:
 //   .dirty       The next successful sync makes the page durable.
-//   .clean       A sync has failed. Later syncs skip the page unless it is written again.
+//   .clean       A sync has failed, after which Linux treats the page as clean although it is not durable.
+//                Later syncs skip the page unless it is written again.
 //   .unfinished  The copy is incomplete.
 struct UnsyncedPages {
   std::string folder;

@@ -209,8 +209,9 @@ TEST(SafetySuite, J04_LoginRacingPasswordChangeLeavesNoValidSession) {
           const auto client = cluster.client({static_cast<int>(racer) + 1});
           bool was_changed = false;
           // Each thread tries at most three logins before it waits for the password change. That keeps the
-          // account below its limit of 20 sessions, even if a login that the client retries opens two. At the
-          // limit, the session that is to change the password would be evicted as the oldest.
+          // account below its limit of 20 sessions, even if a retried login opens two sessions. Beyond the
+          // limit, the account's oldest session would be evicted, and the test needs that session to change
+          // the password.
           for (int number = 1; !was_changed; ++number) {
             if (number > 3) {
               EXPECT_TRUE(wait_until([&] { return is_changed.load(); }, std::chrono::minutes(2)));
@@ -284,8 +285,9 @@ int count_conversations_of(const Cluster& cluster, const std::string& token) {
   return page ? page->conversations_size() : -1;
 }
 
-// Fills a new account's inbox with messages, which it sends with the session token `dan`, and deletes the new
-// account. Returns how many messages other users sent between the deletion and the end of the sweep.
+// Creates an account, sends it many messages from the session with the token `dan`, and deletes the new
+// account. The cluster then sweeps the rows of those messages. Returns how many messages other users sent
+// between the deletion and the end of that sweep.
 std::uint64_t count_sends_during_sweep(Cluster& cluster, const std::string& dan, int round) {
   constexpr int kSenders = 16;
   constexpr int kMessages = 4'000;

@@ -1,5 +1,6 @@
-// FakeIntegrations stands in for the operations layer in tests of the service and the gateway. It replies at
-// once and sends nothing. It records the posts to incoming hooks, and counts the uses of keys. Thread-safe.
+// FakeIntegrations stands in for the operations layer in tests of the service and the gateway. It answers
+// each call at once, and makes no outgoing requests. It records the posts to incoming hooks, and counts the
+// calls that need the cluster's keys (get_push_key() and get_signing_secret()). Thread-safe.
 #pragma once
 
 #include <mutex>

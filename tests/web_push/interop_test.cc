@@ -82,8 +82,8 @@ TEST_F(WebPushInterop, SubscriptionsAtOneServiceShareAToken) {
   EXPECT_EQ(last_push().at("token"), first_token);
 }
 
-// A public key and a signature each consist of two 32-byte numbers. In about one of 128 cases, one of the two
-// begins with a zero byte, which the encoding must not drop.
+// A public key and a signature each consist of two 32-byte numbers. In about one of 128 keys or signatures,
+// one of the numbers begins with a zero byte. The encoding must not drop that byte.
 TEST_F(WebPushInterop, ServiceAcceptsManyKeysAndSignatures) {
   for (int round = 0; round < 300; ++round) {
     VapidSigner signer(key_, contact_);

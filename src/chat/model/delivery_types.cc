@@ -49,10 +49,11 @@ Notice part_after(const Notice& notice, Position position) {
       id = MessageId();
     }
   }
-  // If `newest` now has an empty element, it lists all messages after `position`, so `listed` is the exact
-  // count. Otherwise an unknown number of unlisted messages may follow `position` too. The old count minus
-  // one is then an upper bound, because the notice's first message is at or before `position` (see the check
-  // above).
+  // `newest` holds the ids of the notice's last few messages. If one of its elements is now empty, then all
+  // messages after `position` fit into `newest`, so `listed` is their exact number. Otherwise an unknown
+  // number of unlisted messages may follow `position` too. The old count minus one is then an upper bound,
+  // because `part` excludes at least the notice's first message, which is at or before `position` (see the
+  // check above).
   part.count = listed == part.newest.size() ? std::max(listed, notice.count - 1) : listed;
   if (part.count == 1) {
     part.first_unix_ms = part.last_unix_ms;

@@ -48,9 +48,10 @@ bool is_wrong_password(const client::WriteOutcome<Response>& outcome) {
   return refused != nullptr && refused->error.code == base::Code::unauthenticated;
 }
 
-// Calls `write` with the password. If the cluster rejects the password, and the input line had a byte order
-// mark or a trailing CR, tries once more with those characters included. They are part of some passwords that
-// were set with older releases. There is no second attempt if the user gave a request id, because one request
+// Calls `write` with the password. When the password was read, a byte order mark or a trailing CR may have
+// been stripped from it. Older releases kept those characters, so some accounts have them in their passwords.
+// If characters were stripped and the cluster rejects the password, this function therefore tries once more
+// with the original input line. There is no second attempt if the user gave a request id, because one request
 // id must not be used for two different requests.
 template <class Write>
 auto with_password_fallback(const Password& password, const std::string& request_id, const Write& write) {
@@ -184,7 +185,8 @@ ExitCode log_in_with_password(CliContext& context, const std::string& name) {
 }
 
 // Ends the session that a new login has replaced in the profile, but only if the chat limits the lifetime of
-// sessions. In other chats, a script may rely on a copy of the old token.
+// sessions. Without such a limit the old session stays open, because a script may rely on a copy of the old
+// token. With a limit, such a copy would eventually stop working anyway.
 void end_replaced_session(CliContext& context, const std::string& old_token) {
   Progress progress("ending the previous session");
   const client::CallOptions call = context.call_options(progress);

@@ -29,8 +29,8 @@ bool is_hidden_from_service(const std::string& path) {
 }
 
 // Computes the settings. A flag takes precedence over the settings file, and the file over the defaults. The
-// defaults do not apply to a machine that is set up already and keeps its data, so that a repeated command
-// does not turn on again what the operator has turned off.
+// defaults do not apply to a machine that is set up already and keeps its data. Otherwise, running setup
+// again would re-enable features that the operator has turned off.
 class SettingsPlanner {
  public:
   SettingsPlanner(const Request& request, const Machine& machine, Plan& plan)
@@ -159,8 +159,9 @@ class SettingsPlanner {
 
   void plan_listener(const std::string& key, std::uint16_t asked_port, std::uint16_t default_port) {
     base::Address listen = listen_address_of(plan_.settings, key);
-    // If --address is given, the listener's host is replaced with listen_host(). The exception is `http`
-    // behind a reverse proxy, whose host the operator has chosen to suit the proxy.
+    // If --address is given, the listener's host is replaced with listen_host(). The exception is the `http`
+    // listener of a node behind a reverse proxy, because the operator has chosen that listener's host to suit
+    // the proxy.
     const bool is_moved = !request_.address.empty() && (key != "http" || !has("proxies"));
     const bool is_asked = asked_port != 0 || is_moved;
     if (!is_asked && !is_first_setup_) {
@@ -210,16 +211,17 @@ class SettingsPlanner {
         plan_.why_private_ca.empty() ? std::optional(acme.empty() ? "letsencrypt" : acme) : std::nullopt);
   }
 
-  // Returns true if a restore or --start-over replaces a chat that had the same address. The settings do not
-  // record --no-acme. So if the old settings lack `acme`, setup assumes that the operator opted out, and
-  // leaves ACME off.
+  // Returns true if a restore or --start-over replaces a chat that had the same address. In that case, if the
+  // old settings lack `acme`, the caller leaves ACME off. The caller assumes that the operator had opted out
+  // with --no-acme, because that flag leaves no other trace in the settings.
   [[nodiscard]] bool replaces_chat_at_same_address() const {
     const auto former = chat_address_of(machine_.settings);
     return (request_.restore || request_.starts_over) && former && former->host_port == chat();
   }
 
-  // Chooses `backup-to` if it is not set. After a restore, that is the bucket or folder from which the chat
-  // was restored, provided that the service can access it. Otherwise it is the default folder.
+  // Chooses `backup-to` if it is not set. After a restore, the choice is the bucket or folder from which the
+  // chat was restored, unless the node runs as a systemd service that cannot access the folder. In all other
+  // cases, the choice is the default folder.
   void plan_default_backups() {
     const std::string source = request_.restore ? request_.restore->location : "";
     const bool continues =
@@ -256,8 +258,9 @@ class SettingsPlanner {
       port = value_of(request_.shared.values, "redirect-http");
     }
     // With ACME, parleyd opens the redirect port on all addresses by default. If the web app listens only on
-    // loopback, the operator does not expect a public port. So setup turns the port off in that case, but
-    // only on a first setup or when it turns ACME on.
+    // loopback, the operator does not expect a public port. So setup turns the redirect port off in that
+    // case, but only on a first setup or when this run turns ACME on. A machine that already uses ACME keeps
+    // its redirect port.
     const base::Address http = listen_address_of(plan_.settings, "http");
     if (port.empty() && is_turned_on(plan_.settings, "acme") && !has("redirect-http") && http.is_loopback() &&
         (is_first_setup_ || !is_turned_on(machine_.settings, "acme"))) {
@@ -311,9 +314,10 @@ base::Result<void> check_planned_settings(const Machine& machine, const Plan& pl
 }
 
 // Checks a change of the backup encryption key while the backup location stays the same. All backups in one
-// location must use the same key, or all be unencrypted. A newly generated key cannot match them, so it is
-// refused. A key that the operator supplies may match, so it only causes a warning. In a restore, even a
-// generated key causes at most a warning, because getting the chat back is more urgent than its next backup.
+// location must use the same key, or all be unencrypted. The existing backups cannot have been written with a
+// newly generated key, so such a key is refused. They may have been written with a key that the operator
+// supplies, so such a key only causes a warning. In a restore, even a generated key causes at most a warning,
+// because getting the chat back is more urgent than its next backup.
 base::Result<void> check_backup_key_change(const Request& request, const Machine& machine, Plan& plan) {
   if (!machine.has_data || request.join || !is_turned_on(plan.settings, "backup-to") ||
       plan.changes.contains("backup-to") ||

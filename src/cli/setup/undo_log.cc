@@ -125,8 +125,9 @@ base::Result<void> UndoLog::write_file(const std::string& path, std::string_view
     if (!previous) {
       return delete_path(target);
     }
-    // Restore the old contents only if they have changed. A write that failed, for example on a full disk,
-    // has left them in place, and writing them again could fail too.
+    // Restore the old contents only if the file no longer holds them. If the write that is being undone
+    // failed, for example on a full disk, the old contents are still in place, and writing them again could
+    // fail too.
     return base::read_regular_file(target).value_or("") == *previous
                ? base::Result<void>()
                : write_owned_file(target, *previous, before.st_mode & 0777, {before.st_uid, before.st_gid});

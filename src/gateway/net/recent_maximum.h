@@ -1,5 +1,6 @@
-// RecentMaximum keeps the longest duration of the current and the previous minute. A peak therefore stays
-// visible for at least a minute, however many scrapers read it and whenever they do. Not thread-safe.
+// RecentMaximum keeps the longest of the durations that were recorded during the current and the previous
+// minute. Reading the maximum does not reset it. A peak therefore stays visible for at least a minute, no
+// matter when or how often the node's metrics are scraped. Not thread-safe.
 #pragma once
 
 #include <algorithm>

@@ -119,8 +119,9 @@ std::shared_ptr<MessageReceiver> PeerPort::open_message_stream(const std::shared
   return wire;
 }
 
-// A gRPC client gets UNIMPLEMENTED without details, as any gRPC server responds to an unknown method. That
-// lets a client distinguish an address that does not serve the API from a call that was rejected.
+// A gRPC client gets UNIMPLEMENTED without details, which is how any gRPC server responds to an unknown
+// method. The client can thus distinguish an address that does not serve the API from a call that the API has
+// rejected.
 Response PeerPort::make_rejection(const Request& head, unsigned status, const base::Error& error) {
   return rejection_response(head, status,
                             is_native_grpc(head) ? base::Error{.code = base::Code::unimplemented} : error);

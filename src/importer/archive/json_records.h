@@ -1,5 +1,6 @@
 // Reads a JSON file one *record* at a time, so that memory does not grow with the size of the file. A record
-// is an object at the top level of a JSON Lines file, or in the array of which the file consists.
+// is a JSON object. The file is either a JSON Lines file with one record on each line, or a single JSON array
+// of records.
 #pragma once
 
 #include <cstddef>

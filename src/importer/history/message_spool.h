@@ -1,5 +1,6 @@
 // The MessageSpool stores an export's messages on disk, and returns them sorted. Parley shows messages in the
-// order in which they were stored, but an export lists them in any order and may not fit into memory.
+// order in which they were imported, so the importer must sort them first. An export lists its messages in
+// any order, and they may not all fit into memory.
 //
 // The spool is a temporary SQLite database. SQLite unlinks its file at once, so no copy of the messages
 // remains even if the process is killed. Not thread-safe.

@@ -1,5 +1,5 @@
-// What the sub-commands of parley-lab share. Each sub-command is one file in this folder, which describes its
-// options and calls the lab's libraries.
+// Declarations that the sub-commands of parley-lab share. Each sub-command has its own file in this folder.
+// That file describes the sub-command's options, and uses the lab's libraries to do the work.
 #pragma once
 
 #include <cstdint>

@@ -43,8 +43,9 @@ AvailabilityAndCost measure_availability_and_cost(const Protocol& protocol, std:
       const auto survivors = static_cast<std::uint32_t>(std::popcount(alive));
       const Schedule schedule = schedule_with_survivors(alive, derive_seed({seed, round, alive}));
       Availability& availability = measured.availability[survivors - 1];
-      // Every step except the crashes is a request. Count them in the schedule and not in the history, so
-      // that requests which never began because the simulator stopped the run count as unanswered.
+      // Every step except the crashes is a request. The number of requests is taken from the schedule and not
+      // from the history. If the simulator stops a run early, the remaining requests never begin and are
+      // missing from the history, but they must still count as unanswered.
       availability.requests += schedule.steps.size() - (kSimulatedServers - survivors);
       const SimulatedRun run = simulate(protocol, schedule, Detail::history_only);
       for (const Operation& operation : run.history.operations) {

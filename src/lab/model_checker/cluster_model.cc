@@ -164,7 +164,8 @@ std::expected<ClusterState, Problem> ClusterModel::take(const ClusterState& befo
 // Simplifies a message in the receiver's inbox, so that the search has fewer distinct states. `term` is the
 // lowest term in which the search still explores steps (see open_term()). Returns:
 // - `id`, if the message still matters;
-// - one fixed message per sender and receiver, if the message is an append or heartbeat of a past term;
+// - the id of a placeholder, if the message is an append or heartbeat of a past term (all such messages from
+//   one sender to one receiver are interchangeable, so they share one placeholder);
 // - nullopt, if the message can be dropped.
 std::optional<MessageId> ClusterModel::pruned(MessageId id, const NodeFacts& receiver,
                                               std::uint8_t term) const {
@@ -215,10 +216,10 @@ void ClusterModel::respond_if_unchanged(ClusterState& state, NodeIndex node, Mes
 CanonicalState ClusterModel::canonical(const ClusterState& state) {
   // Builds the key under which the search recognizes states that it has seen. A node is "left behind" if its
   // term is older than open_term(), the lowest term in which steps are still explored. The search explores a
-  // step of such a node only if the step raises the node's term. The key therefore includes only
-  // NodeKey::lasting, the part of the node's state that a new term does not reset. A node with a TimeoutNow
-  // in its inbox does not count as left behind. The node accepts a TimeoutNow only from its current leader,
-  // so its full state matters.
+  // step of such a node only if the step raises the node's term. For such a node, the key therefore includes
+  // only NodeKey::lasting, the part of the node's state that a new term does not reset. A node with a
+  // TimeoutNow in its inbox does not count as left behind. A node accepts a TimeoutNow only from its current
+  // leader, and NodeKey::lasting does not say who that leader is, so the key needs the node's full state.
   const std::uint8_t term = open_term(state);
   PerNode<bool> is_left_behind{};
   for (NodeIndex node = 0; node < kNodeCount; ++node) {

@@ -1,5 +1,5 @@
-// Recorder collects the events of a simulated run. Until start() it records nothing and costs almost nothing,
-// which is how bulk runs use it. Not thread-safe.
+// Recorder collects the events of a simulated run. Until start() is called, it records nothing and costs
+// almost nothing. Bulk runs do not need the events, so they never call start(). Not thread-safe.
 #pragma once
 
 #include <cstddef>

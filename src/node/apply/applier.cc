@@ -64,8 +64,9 @@ bool Applier::apply_one(ApplyItem& item) {
   base::ensure(item.entry.index == received_.next(),
                "committed entries must arrive in order and without gaps");
   received_ = item.entry.index;
-  // The state may already contain this entry. That happens if the state could not be opened at startup,
-  // because the node then started without knowing the state's applied position.
+  // The state may already contain this entry. That happens if the state could not be opened at startup. The
+  // node then started without knowing the state's applied position, and so may pass in entries that an
+  // earlier process run has applied.
   if (item.entry.index <= state_->applied()) {
     executed_ = std::max(executed_, item.entry.index);
     // The entry's result is not available here, so a waiting writer has to retry to get the stored result.
@@ -133,8 +134,9 @@ void Applier::apply(std::vector<ApplyItem> items, SteadyTime now) {
       continue;
     }
     // The entry could not be applied now, for example because the state has failed, so this node has no
-    // result for it. The entry is in the log, and is replayed from there if the state lacks it. The write is
-    // returned to be retried, so that it gets its result from a node that can apply it.
+    // result for it. The entry is in the log, and is replayed from there if the state lacks it. If a client's
+    // write is waiting for the result, return_writes() below hands the write back for a retry. The retry gets
+    // the result from a node that can apply the entry.
     received_ = std::max(received_, item.entry.index);
     if (auto* write = std::get_if<PendingWritePtr>(&item.writer)) {
       writes.push_back(std::move(*write));
@@ -149,8 +151,9 @@ void Applier::apply(std::vector<ApplyItem> items, SteadyTime now) {
   }
 }
 
-// No event is published twice, even if its entry is rolled back and applied again (rule 3). The first copy
-// remains correct, because applying a committed entry always produces the same events.
+// No event is published twice, even if SQLite rolls back the changes of its entry and the entry is applied
+// again (rule 3). The event that was published the first time remains correct, because applying a committed
+// entry always produces the same events.
 void Applier::publish_events() {
   std::vector<chat::SharedEvent> events = std::exchange(events_, {});
   if (executed_ <= published_) {
@@ -331,10 +334,10 @@ void Applier::run_pending_work(SteadyTime now) {
 }
 
 // A probe is an answered read barrier without reads. When the state reaches a probe's position, the state is
-// known to be current as of the time when the probe was requested. Stale reads report their data's age from
-// that time. A new probe can arrive every half second, so probes would pile up while the state lags. This
-// function therefore drops all waiting probes except two: the oldest, whose position the state will reach
-// first, and the newest, which will reduce the reported age the most.
+// known to be current as of the time when the probe was requested. A stale read reports how old its data may
+// be, and that age is measured from this time. A new probe can arrive every half second, so probes would pile
+// up while the state lags. This function therefore drops all waiting probes except two: the oldest, whose
+// position the state will reach first, and the newest, which will reduce the reported age the most.
 void Applier::prune_probes() {
   const auto oldest = std::ranges::find_if(waiting_reads_, is_probe);
   const auto newest = std::ranges::find_if(waiting_reads_.rbegin(), waiting_reads_.rend(), is_probe);
@@ -393,9 +396,9 @@ void Applier::try_reopen(SteadyTime now) {
   is_replaying_ = true;
   reopen_at_.reset();
   file_.advance_generation();
-  // A state that could not be opened at startup may be ahead of the entries that this process run has
-  // applied. No events are published for the entries in between, so watches must replay those events from the
-  // state's tables.
+  // If the state could not be opened at startup, it may contain entries beyond `executed_`. An earlier
+  // process run applied those entries. This process run publishes no events for them, so watches must replay
+  // those events from the state's tables.
   if (state_->applied() > executed_) {
     executed_ = state_->applied();
     published_ = executed_;
@@ -520,15 +523,17 @@ void Applier::continue_hashing() {
 
 void Applier::discard_state(base::Position compared_at, SteadyTime now) {
   now_ = now;
-  // A comparison outside `hashed_` is about an earlier state file, which a snapshot has replaced since. It
-  // says nothing about the current file.
+  // `hashed_` is the range of positions at which the current state file has been hashed. If `compared_at` is
+  // outside that range, the differing hash came from an earlier state file, which a snapshot has replaced
+  // since. Such a hash says nothing about the current file.
   if (!hashed_ || compared_at < hashed_->first || compared_at > hashed_->last) {
     return;
   }
   file_.set_diverged();
   if (state_) {
-    // Also store a mark in the file, so that it is not used after a restart. If that write fails, for example
-    // on a full disk, the file stays out of use only until the process exits.
+    // Also record in the file itself that it has diverged, so that the node does not use the file after a
+    // restart. If that write fails, for example on a full disk, the file stays out of use only until the
+    // process exits.
     [[maybe_unused]] const auto marked = state_->mark_diverged();
     fail_state(diverged_state_error());
   }
@@ -598,9 +603,9 @@ void Applier::publish_progress() {
     return;
   }
   // The applied position that is published for the core loop has two bounds:
-  // - It never exceeds `received_`. A reopened state may be ahead of that, but the core loop must not see a
-  //   position that it has not delivered yet.
-  // - It never decreases, although a reopened state may be behind results that were already sent.
+  // - It never exceeds `received_`, even if a reopened state has applied more entries. The core loop must not
+  //   see the position of an entry that the core loop has not passed to the applier yet.
+  // - It never decreases, even if a reopened state lacks entries whose results were already sent.
   const std::uint64_t applied = std::min(state_->applied(), received_).value();
   progress_.applied.store(std::max(progress_.applied.load(std::memory_order_relaxed), applied),
                           std::memory_order_release);

@@ -1,5 +1,5 @@
-// The record's value is text with one field on each line: the field's name, and then its values. A reader
-// ignores unknown fields.
+// The value of the file storage record is text with one field on each line: the field's name, and then its
+// values. The parser ignores unknown fields.
 #include "node/files/file_storage_record.h"
 
 #include <fmt/format.h>

@@ -62,8 +62,10 @@ bool CallForwarder::try_dispatch(PendingCallPtr& call, SteadyTime now) {
   if (is_leader_) {
     // The call was queued for forwarding, but this node is itself the leader.
     // - If `may_serve_` is true, no other leader is expected, so the call fails and the client should retry.
-    //   Such a call was queued because the state was unusable until just now, because the state can be
-    //   written but not read, or because it is an admin operation from before this node became the leader.
+    //   Such a call was queued for one of three reasons:
+    //   1. The state was unusable until just now.
+    //   2. The state can be written but not read.
+    //   3. The call is an admin operation that arrived before this node became the leader.
     // - Otherwise the node is giving up leadership, so the call waits for the next leader.
     if (may_serve_) {
       fail(*call, base::NodeProblem::state_failed,

@@ -1,5 +1,6 @@
-// AttemptRunner carries out the dispatcher's attempts. For each one it checks that something is still due,
-// sends the request, writes the bot's reply if there is one, and determines the outcome.
+// AttemptRunner carries out the dispatcher's attempts. For each attempt, it checks that the push or the call
+// to a hook is still due, sends the HTTP request, and determines the outcome. If a hook's response contains a
+// reply, AttemptRunner also writes that reply to the chat as a message from the hook's bot.
 //
 // Only the delivery task's thread may use it. Requests and writes finish on other threads, whose callbacks
 // just queue the result for take_finished().

@@ -1,7 +1,7 @@
 // DiskLatencyComparison decides whether the followers' disks are doing better than the disk of a leader whose
-// log write is blocked (docs/protocol.md, rule 11). Nodes that share a disk or a storage network stall
-// together, and an election then only adds to the delay. Private to LeaderEligibility. Used only on the
-// core's thread.
+// log write is blocked (docs/protocol.md, rule 11). If they are, the leader should give up leadership. But
+// nodes that share a disk or a storage network stall together, and electing another leader would then only
+// add to the delay. Private to LeaderEligibility. Used only on the core's thread.
 //
 // A follower that has stored more than the leader proves nothing, because its write may have finished just
 // before a common stall began. So the leader appends a probe, an empty entry, while its own write is blocked,
@@ -22,8 +22,9 @@ class DiskLatencyComparison {
   // node's disk has had writes pending and has completed none of them. On a leader, this may append a probe
   // (an empty entry) to the log.
   void tick(Core& core, std::uint64_t blocked_ticks);
-  // Call this when this node's disk completes a write. The disk is no longer blocked, so the followers'
-  // times for the current probe are forgotten.
+  // Call this when this node's disk completes a write. A probe compares the followers' disks with a blocked
+  // disk, and this node's disk is no longer blocked. So this function discards the current probe, and the
+  // times at which the followers stored it.
   void own_write_completed();
 
   // Returns true if the voters with a better disk form a majority without this node. A smaller group could

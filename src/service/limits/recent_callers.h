@@ -1,7 +1,8 @@
 // RecentCallers records the session and time of this node's latest call to read_as_session() or
-// write_as_session(). Submitting a whole batch at once would delay the calls of other sessions, so the
-// handler of SendMessages uses this class to check whether another session is active. The result is only a
-// hint, because the two fields are not updated together. Thread-safe.
+// write_as_session(). The handler of SendMessages uses this class to check whether another session is active.
+// If so, the handler submits its batch of messages in smaller groups, because submitting them all at once
+// would delay the other session's calls. The result of the check is only a hint, because the session and the
+// time are not updated together. Thread-safe.
 #pragma once
 
 #include <atomic>

@@ -31,8 +31,9 @@ void with_login_key(const CallBasePtr& call, std::move_only_function<void(const 
                                       google::protobuf::Message& message);
 // Whether a login or enrollment that started at this wall time may still continue.
 [[nodiscard]] bool is_within_login_window(const CallBase& call, std::int64_t started_at_unix_ms);
-// Whether a retry may still get the secrets of a call that succeeded at this wall time. The limit of two
-// minutes allows retries, but keeps the secrets from someone who obtains the request later.
+// Whether a retry of a call that succeeded at this wall time may still get the same response, which can
+// contain secrets such as a session token. The limit is two minutes. That is long enough for a client to
+// retry, but someone who obtains the request later cannot replay it to get those secrets.
 [[nodiscard]] bool is_within_retry_window(const CallBase& call, std::int64_t succeeded_at_unix_ms);
 
 // Returns the login of the caller's session, or an error if the caller is a bot or the session has ended.

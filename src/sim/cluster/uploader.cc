@@ -15,9 +15,9 @@ constexpr Duration kLongestUploadPause{200'000};
 constexpr Duration kUploadStepTimeout{600'000};
 constexpr Duration kUploadTimeout{1'500'000};
 constexpr std::uint64_t kDeletionsPercent = 15;
-// The uploader stops for the rest of the run once it has this many files. With the smallest limits for Raft's
-// flow control, a node applies entries more slowly than uploads add them, and would not become ready while
-// the uploads continue.
+// The uploader stops for the rest of the run once it has this many files. The cap is needed because some runs
+// use tiny limits for Raft's flow control. With the smallest of those limits, a node applies entries more
+// slowly than uploads add them, and would not become ready while the uploads continue.
 constexpr std::size_t kMaxUploadedFiles = 80;
 
 }  // namespace

@@ -46,8 +46,9 @@ bool MessageEraser::advance_in_lane(ErasureCursor& cursor) {
         note_change(message.id, 0);
       } else if (rule_.account.is_none() &&
                  message.sent_at_unix_ms <= store_.state_row.timestamp.wall_unix_ms) {
-        // This message has not expired. A lane is sorted by time, even with imports, so stop here. A message
-        // that is dated in the future does not stop the scan, because its date must be wrong.
+        // This message has not expired. A lane is sorted by time, even if it contains imported messages. The
+        // later messages of the lane have therefore not expired either, so stop here. A message that is dated
+        // in the future does not stop the scan, because its date must be wrong.
         return true;
       }
       cursor.message = message.id;
@@ -62,9 +63,9 @@ bool MessageEraser::advance_in_lane(ErasureCursor& cursor) {
   return false;
 }
 
-// Erases the message's thread replies, oldest first, and then the message. If `rule_` does not select a
-// reply, this function stops there and only retracts the message, because clients need the message to open
-// the thread.
+// Erases the message's thread replies, oldest first, and then the message. If this function reaches a reply
+// that `rule_` does not select for erasure, it stops there. It then retracts the message instead of erasing
+// it, because clients need the message to open the thread with the remaining replies.
 bool MessageEraser::erase_with_replies(MessageId id) {
   const auto message = store_.messages.find(id);
   if (!message) {
@@ -171,8 +172,10 @@ void MessageEraser::erase_details(MessageId id) {
   if (!details) {
     return;
   }
-  // If this message quotes an erased message, the earlier call of addressees_of() may have searched the
-  // room's mentions for the quoted author. Charge that search to the row budget.
+  // Before this function runs, erase_mentions_and_reactions() may have called addressees_of(), which needs
+  // the author of the message that this message quotes. If the quoted message has been erased,
+  // addressees_of() may have searched the room's mentions for that author. Charge that search to the row
+  // budget.
   constexpr std::size_t kRowsPerMentionSearch = 50;
   if (!details->reply_to.is_none() && !store_.messages.location(details->reply_to)) {
     charge(kRowsPerMentionSearch);
