@@ -29,7 +29,7 @@ inline constexpr std::size_t kMaxBodyBytes = 16'384;
 inline constexpr std::size_t kMaxIdsPerRequest = 1'000;
 // The approximate number of rows that one command may change (rule 9). Two kinds of command have other
 // limits. A command that lists message ids may change up to kMaxIdsPerRequest messages, and a command that
-// creates activity items is limited by the number of accounts that it reaches.
+// creates activity items is bounded by a limit on the number of accounts that get an item.
 inline constexpr std::size_t kMaxRowsPerCommand = 500;
 
 // For how long the author of a message can edit or retract it, counted from the message's sent_at.

@@ -25,8 +25,8 @@ class Fetcher {
   Fetcher(WriteQueue& writes, Environment& env) : writes_(writes), env_(env) {}
 
   // Whether a fetch serves a read or a scrubber round. A round fetches many blobs in a row, and would take
-  // too long if every fetch waited for a node whose disk hangs. So a node that leaves a round's fetch
-  // unanswered until the deadline is marked as unresponsive, and later fetches for rounds skip that node.
+  // too long if every fetch waited for a node whose disk hangs. So if a node has not answered a round's fetch
+  // by the deadline, the Fetcher marks that node as unresponsive. Later fetches for rounds skip that node.
   enum class Purpose : std::uint8_t { read, round };
 
   // Starts a fetch. If a node does not answer within `peer_timeout`, the next node is asked as well. `done`

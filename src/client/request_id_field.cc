@@ -29,9 +29,10 @@ void RequestIdField::generate() {
 }
 
 bool RequestIdField::is_taken_by_another_request(const base::Error& error) const {
-  // REQUEST_ID_REUSED normally proves that another request has the id. For CreateAccount it does not:
-  // repeating that call with a different password gives the same error, although the earlier request with
-  // this id did create the account.
+  // REQUEST_ID_REUSED normally proves that the id belongs to another write, and so that this write was never
+  // executed. CreateAccount is an exception. If an earlier attempt has created the account, a retry whose
+  // password is not the account's password also gets this error. The error then does not prove that the
+  // account was not created.
   return error.reason == "REQUEST_ID_REUSED" &&
          request_.GetDescriptor() != v1::CreateAccountRequest::descriptor();
 }

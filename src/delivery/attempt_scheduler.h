@@ -17,11 +17,13 @@
 namespace parley::delivery {
 
 // What a receiver's last attempt suggests about its next one. Limits::slow_attempt_ms defines "slow". An
-// attempt does not count if its notice was skipped. There are two exceptions to the definitions below:
+// attempt does not count if its notice was skipped. There are three exceptions to the definitions below:
 // - A receiver becomes `unproven` again when its settings, such as its URL, change.
-// - When a call is set aside, its hook becomes `responsive`, or `unproven` if the attempt was slow. If a
-//   retry of that call fails, the retry decides only whether the hook counts as slow. For example, a
-//   `responsive` hook stays `responsive` after a quick failure, and becomes `unproven` after a slow failure.
+// - When a call is set aside, its failures are attributed to the message and not to the hook. The hook
+//   therefore becomes `responsive`, or `unproven` if the last attempt was slow.
+// - A failed retry of a call that was set aside is not a failure of the hook either. Only the retry's
+//   duration matters. For example, a `responsive` hook stays `responsive` if the retry fails quickly, and
+//   becomes `unproven` if the retry fails slowly.
 enum class Responsiveness : std::uint8_t {
   responsive,  // The last attempt succeeded, and was not slow.
   unproven,    // There has been no attempt yet, or the last one succeeded slowly.

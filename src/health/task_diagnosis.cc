@@ -19,8 +19,9 @@ constexpr std::int64_t kMinute_s = 60;
 constexpr std::int64_t kHour_s = 60 * kMinute_s;
 constexpr std::int64_t kDay_s = 24 * kHour_s;
 constexpr std::int64_t kStuckAfter_s = 2 * kMinute_s;
-// Backups are overdue once the last good one is older than two intervals plus this time, which allows for
-// making a backup. packaging/monitoring/alerts.yml uses the same value.
+// Backups are overdue once the last good one is older than twice the backup interval plus this time. The
+// extra time is added because a backup takes a while to make. packaging/monitoring/alerts.yml uses the same
+// value.
 constexpr std::int64_t kBackupGrace_s = 10 * kMinute_s;
 
 // Returns text such as "1 second", "90 minutes" or "3 days".
@@ -112,9 +113,9 @@ bool is_last_backup_elsewhere(const BackupState& backups) {
 }
 
 std::string describe_last_backup(const BackupState& backups, std::int64_t now_unix_s) {
-  // Name the node that made the backup if the folder may exist only on that node's machine. That is so for a
-  // folder on a local disk, and for any folder other than this node's backup-to, which this node cannot
-  // examine.
+  // Name the node that made the backup if the folder may exist only on that node's machine. If the folder is
+  // the one in the local backup-to setting, `is_on_local_disk` decides this. Any other folder cannot be
+  // examined from here, so assume that it is on a local disk.
   const bool names_node = is_last_backup_elsewhere(backups) ? backups.last_good_location.starts_with('/')
                                                             : backups.is_on_local_disk;
   return fmt::format("the last good backup is {} old, in {}{}",

@@ -62,8 +62,9 @@ TEST_F(BehindProxy, StreamOverHttp10EndsByClosingConnection) {
 }
 
 // Behind an https proxy, the node accepts a browser's request although --advertise-http does not name the
-// proxy's host. The node relies on the Sec-Fetch-Site header, which browsers send only for pages that were
-// loaded over TLS or from the local machine. DNS rebinding cannot affect such pages.
+// proxy's host. The node normally rejects an unknown host, to prevent DNS rebinding. Here it relies on the
+// Sec-Fetch-Site header instead, which browsers send only for pages that were loaded over TLS or from the
+// local machine. DNS rebinding cannot affect such pages.
 TEST_F(BehindProxy, HttpsOriginNeedsNoAdvertiseFlag) {
   EXPECT_EQ(create_account(kUpstream, "https://chat.example.org", "same-origin").status, 200) << "nginx";
   EXPECT_EQ(create_account("chat.example.org", "https://chat.example.org", "same-origin").status, 409)

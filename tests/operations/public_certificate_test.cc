@@ -521,8 +521,8 @@ TEST_F(PublicCertificate, GetsNewKeysAfterACaRotationAndTheOldOnesAreDistrusted)
   fail_requests("new-order", acme::FakeServer::unreachable());
   run();
   EXPECT_TRUE(server.accounts.at(server.orders[0].account_url).is_deactivated);
-  // The rotation has exposed the keys of the first certificate and of its renewal. Only the first is revoked
-  // now, because the nodes still present the renewal, and the order for its replacement fails.
+  // The rotation has exposed the keys of both certificates issued so far. Only the first certificate is
+  // revoked now. The nodes still present the second, because the order for a third certificate fails.
   EXPECT_EQ(server.revoked.size(), 1U);
   fail_requests("revoke", acme::FakeServer::unreachable());
   run(30);

@@ -2,7 +2,8 @@
 // the next wait returns at once; several such calls count as one.
 //
 // A sleep and its wake-up take two system calls together. With a glibc condition variable they take three,
-// because its mutex counts as contended after every wait.
+// because glibc marks the mutex as contended after every wait, and unlocking a contended mutex takes a system
+// call.
 //
 // Only one thread may wait. Any thread may call wake().
 #pragma once

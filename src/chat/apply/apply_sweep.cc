@@ -35,12 +35,13 @@ std::optional<std::int64_t> first_expiry_ms(Store& store) {
 }  // namespace
 
 // Does a bounded amount of clean-up: it touches about max_rows_per_command rows, and leaves the remaining
-// work to the next Sweep (rule 9). Deferred changes run last, because clients can queue them fast enough to
-// starve all other work. They get a minimum share of the budget even if the other work has used it up.
+// work to the next Sweep (rule 9). Deferred changes are applied last, because clients can queue them fast
+// enough to starve all other work. The deferred changes get a minimum share of the budget even if the other
+// work has used it up.
 //
-// From format 6 on, deferred changes record an event, and a watcher can receive only one event for each log
-// position. If the other work has produced an event, the deferred changes therefore wait, and get the whole
-// next Sweep for themselves.
+// From format 6 on, applying deferred changes produces an event, and a watcher can receive only one event for
+// each log position. If the other work has produced an event, the deferred changes therefore wait, and get
+// the whole next Sweep for themselves.
 CommandResult CommandExecutor::apply(const Sweep&) {
   std::size_t budget = limits_.max_rows_per_command;
   const Task reservation{.kind = TaskKind::reserve_for_deferred_changes};
@@ -119,11 +120,13 @@ void CommandExecutor::sweep_sessions(std::size_t& budget) {
   }
 }
 
-// Cleans up after deleted accounts, one account at a time and in three phases: notify the accounts that had a
-// direct conversation with it, remove it from its rooms, and erase the direct messages that nobody can see.
+// Cleans up after deleted accounts, one account at a time and in three phases:
+// 1. Notify the accounts that had a direct conversation with the deleted account.
+// 2. Remove the deleted account from its rooms.
+// 3. Erase the direct messages that nobody can see.
 void CommandExecutor::sweep_deleted_accounts(std::size_t& budget) {
-  // All events of this Sweep have its log position, and the state can store only one event for each position.
-  // The loop therefore stops before a step that could record a second event.
+  // The state can store only one event for each log position, and this whole Sweep has a single position. The
+  // loop therefore stops before a step that could record a second event.
   bool has_notified = false;
   while (budget > 0) {
     auto deletion = store_.accounts.next_deletion();

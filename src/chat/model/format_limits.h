@@ -14,10 +14,11 @@ namespace parley::chat {
 // Using a session extends its lifetime, but at most once in this interval of cluster time.
 inline constexpr std::int64_t kSessionRenewalInterval_ms = 24LL * 3600 * 1000;
 
-// The login rate limit (docs/people.md). A failed login counts for kFailedLoginLifetime_ms, and further
-// attempts are refused while one of the limits below is reached. A "network" is an IPv4 address or an IPv6
-// /64 prefix. For a known address of the account, only kMaxFailedLoginsPerNetworkAndName applies, so that an
-// attacker at another address cannot lock the owner out.
+// The login rate limit (docs/people.md). A failed login counts towards the limits below until it is
+// kFailedLoginLifetime_ms old. Further attempts are refused while one of those limits is reached. A "network"
+// is an IPv4 address or an IPv6 /64 prefix. If a login comes from one of its account's known addresses, only
+// kMaxFailedLoginsPerNetworkAndName applies, so that an attacker at another address cannot lock the owner
+// out.
 inline constexpr std::int64_t kFailedLoginLifetime_ms = 15LL * 60 * 1000;
 inline constexpr std::size_t kMaxFailedLoginsPerNetworkAndName = 10;
 inline constexpr std::size_t kMaxFailedLoginsPerNetwork = 50;
@@ -81,12 +82,12 @@ struct FormatLimits {
   // When an account exceeds max_activity_items, this many of its newest unread items in each room are never
   // erased to make space.
   std::size_t unread_items_kept_per_room = 200;
-  // In a room with more members than this, the activity items for @all are always a deferred change: later
-  // Sweep commands create and remove them.
+  // In a room with more members than this, adding or removing an @all mention is always a deferred change:
+  // later Sweep commands create or remove the members' activity items.
   std::size_t max_members_notified_at_once = 300;
   // The item budget: how many activity items the commands of all clients may change in each second of cluster
-  // time. Only the items that a send, edit or retraction affects count. Changes beyond the budget are
-  // deferred, and Sweep commands apply them.
+  // time. The budget applies only to items that are changed by a send, an edit or a retraction. Changes
+  // beyond the budget are deferred, and Sweep commands apply them.
   std::size_t item_budget_per_second = 3'000;
   // A change of at most this many items does not count against the item budget, so that ordinary mentions
   // take effect at once even when the budget is used up.

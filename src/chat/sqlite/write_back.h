@@ -14,11 +14,11 @@ namespace parley::chat {
 
 inline constexpr ::off_t kWriteBackPartBytes = ::off_t{512} * 1024;
 
-// Blocks until the bytes from offset `begin` to offset `end` are written. A stop request ends the work after
-// the current part.
+// Blocks until the bytes from offset `begin` to offset `end` are written to the disk. If `stop` is triggered,
+// the function returns after the current part.
 //
-// Returns the errno of a failed write, or zero. The kernel may not report that failure again to a later sync,
-// so the caller must handle it. Other errors, such as a kernel without sync_file_range(), are ignored.
+// Returns the errno of a failed write, or zero. The kernel might not report that failure again to a later
+// sync, so the caller must handle it. Other errors, such as a kernel without sync_file_range(), are ignored.
 [[nodiscard]] inline int write_back_in_parts(const base::FileDescriptor& file, ::off_t begin, ::off_t end,
                                              const std::stop_token& stop = {}) {
   constexpr unsigned kWriteAndWait =

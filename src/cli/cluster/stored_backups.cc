@@ -231,8 +231,9 @@ ExitCode verify_stored_backups(CliContext& context, const StoredBackups& stored,
       problems[verified] = find_backup_problem(verified, *verification);
     }
   }
-  // If there is damage, request a full check, so that the next backup replaces the damaged blobs. The request
-  // writes to the repository, so it fails with read-only credentials. The result is reported in either case.
+  // If there is damage, request a full check, so that the next backup replaces the damaged blobs. Making this
+  // request needs write access to the repository, so it fails with read-only credentials. The result of the
+  // verification is reported even if the request fails.
   const bool is_repair_requested = !verification->damaged_backups.empty() && repository->request_full_check();
   progress.end();
   return report_verification(context, *repository, problems, *verification, is_repair_requested);

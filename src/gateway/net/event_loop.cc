@@ -173,8 +173,8 @@ void EventLoop::run_slice(TaskKind kind, std::chrono::microseconds length) {
     const auto began = now;
     yield_at_ = began + kTaskSlice;
     task();
-    // Destroy the task before locking again, because its destructor may post another task, which takes the
-    // lock.
+    // Destroy the task before locking again, because its destructor may post another task, and posting takes
+    // the lock.
     task = nullptr;
     now = std::chrono::steady_clock::now();
     lock.lock();

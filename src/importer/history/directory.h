@@ -28,8 +28,9 @@ class Directory {
   // Returns the name of the person's existing account in the destination chat, if any. `person.name` is still
   // the user name from the export.
   using AccountFinder = std::function<std::optional<std::string>(const Person& person, Role role)>;
-  // Makes new accounts avoid `taken_names`. Call this before the first person is added, because the texts of
-  // messages must mention people by their final names.
+  // Reserves `taken_names`, so that no new account gets one of them, and sets the function that finds a
+  // person's existing account. Call this before the first person is added. A person's name is chosen when the
+  // person is added, and cannot change later, because the texts of messages mention people by name.
   void use_existing_accounts(const std::vector<std::string>& taken_names, AccountFinder find_account);
 
   // If a person or a room with the same key exists, add_person() and add_room() return its id instead of
@@ -52,7 +53,8 @@ class Directory {
   ConversationId find_or_add_room_for_outsiders(ConversationId direct);
 
   // Declares that the key of each message has the form "TIME:AUTHOR", where AUTHOR is the key of a person.
-  // The History may append a suffix that starts with "#" or "+".
+  // The importer may append a suffix that starts with "#" or "+" to a message's key. The declaration lets a
+  // repeated import recognize a message whose author has been renamed in the source chat.
   void set_message_keys_name_authors() { message_keys_name_authors_ = true; }
   [[nodiscard]] bool message_keys_name_authors() const { return message_keys_name_authors_; }
 

@@ -23,9 +23,9 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(MessageExtras, quoted_key, earlier_texts, is_
 
 namespace {
 
-// The transaction is never committed, because nothing has to outlive the connection. The columns that
-// has_thread_start() reads come before the text, so that SQLite need not load a long text for each reply.
-// The `threads` setting lets SQLite sort on one extra thread.
+// The transaction is never committed, because nothing has to outlive the connection. has_thread_start() runs
+// once for each reply. The columns that it reads come before the column `text`, so that SQLite can read them
+// without loading a long text. The `threads` setting lets SQLite sort on one extra thread.
 constexpr const char* kSpoolSchema = R"sql(
 PRAGMA journal_mode = OFF;
 PRAGMA cache_size = -8000;

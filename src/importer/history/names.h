@@ -1,5 +1,5 @@
 // Converts names and descriptions from another chat to forms that Parley accepts. All input must be valid
-// UTF-8. The functions are thread-safe, and the class is not.
+// UTF-8. The free functions are thread-safe, but the class UniqueNames is not.
 #pragma once
 
 #include <cstddef>
@@ -30,8 +30,8 @@ class UniqueNames {
   UniqueNames(std::size_t max_chars, std::string fallback);
 
   [[nodiscard]] bool is_taken(std::string_view name) const;
-  // Reserves and returns a unique name: `wanted` (shortened to fit), then a number such as "-2" if needed,
-  // and then `ending`, which must be ASCII.
+  // Reserves and returns a unique name. The name is the concatenation of `wanted` (shortened to fit), a
+  // number such as "-2" if needed, and `ending`, which must be ASCII. An example is "deploy-2-bot".
   std::string take(std::string_view wanted, const std::string& ending = "");
 
  private:

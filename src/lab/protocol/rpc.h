@@ -1,8 +1,8 @@
 // Typed calls on top of Environment, so that a protocol works with structs instead of JSON.
 //
-// A message is a struct whose fields PARLEY_LAB_JSON lists. The struct's name becomes Message::type. A struct
-// that declares `static constexpr bool kIsPeriodic = true`, as a heartbeat does, is hidden in diagrams and
-// does not count towards the cost of a write.
+// A message is a struct that lists its fields with the macro PARLEY_LAB_JSON. The struct's name becomes
+// Message::type. A struct that declares `static constexpr bool kIsPeriodic = true`, as a heartbeat does, is
+// hidden in the lab's diagrams, and is left out when the lab counts the messages that a write costs.
 #pragma once
 
 #include <cstddef>

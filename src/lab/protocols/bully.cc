@@ -82,10 +82,11 @@ class BullyReplica final : public Replica {
     for (const ServerId server : context.servers) {
       if (server == self_) continue;
       others_.push_back(server);
-      // This line causes the endless elections (the election storm) under Ranking::latest_commit. Ids are
-      // known in advance, so under Ranking::highest_id an Election goes only to higher ids, and the chain of
-      // elections ends. The other servers' latest commits are unknown, so under Ranking::latest_commit an
-      // Election must go to every server.
+      // This line causes the endless elections (the election storm) under Ranking::latest_commit. A server
+      // that receives an Election starts an election of its own. Ids are known in advance, so under
+      // Ranking::highest_id an Election goes only to higher ids, and this chain ends at the highest id. The
+      // other servers' latest commits are unknown, so under Ranking::latest_commit an Election must go to
+      // every server, and the chain never ends.
       if (server > self_ || ranking == Ranking::latest_commit) rivals_.push_back(server);
     }
   }

@@ -13,8 +13,8 @@
 namespace parley::lab::write_to_all {
 namespace {
 
-// A caller that receives the reply Starting retries after this delay. A client stops retrying after five call
-// timeouts.
+// A client or server that receives the reply Starting retries after this delay. A client stops retrying once
+// its request has been waiting for five times the call timeout.
 constexpr Duration kRetryDelay{50};
 constexpr Duration kHeartbeatInterval{200};
 constexpr Duration kSkipTime{1000};
@@ -128,7 +128,8 @@ class WriteToAllReplica final : public Replica {
   }
 
   // Sends a snapshot to a server that joins or restarts. Before taking the snapshot, asks the other replicas
-  // to add that server to their lists, so that they forward the writes that the snapshot misses.
+  // to add that server to their replica lists. They then forward later writes, which are not in the snapshot,
+  // to that server.
   void serve(const TransferState& call, const Responder& respond) {
     if (call.replica.id == self_.id || call.replica.id.is_none()) {
       throw MalformedInput("A server that joins needs an id of its own, which must not be 0.");
@@ -192,8 +193,8 @@ class WriteToAllReplica final : public Replica {
     become_live();
   }
 
-  // A server waits this long for the other replicas before it replies. Its caller gives up after a whole call
-  // timeout.
+  // A server waits this long for the other replicas before it replies. The wait is only half a call timeout,
+  // because the server must reply before its own caller times out.
   [[nodiscard]] Duration replica_wait() const { return environment_.call_timeout() / 2; }
 
   void become_live() {
@@ -201,10 +202,10 @@ class WriteToAllReplica final : public Replica {
     for (const auto& [call, respond] : std::exchange(waiting_forwards_, {})) serve(call, respond);
   }
 
-  // Returns true if the snapshot contained the forwarded message. The stored message's id may be higher than
-  // `message_id`, but never lower, because a server renumbers a message whose id is already taken. Each
-  // stored message matches at most one Forward, because a user may send the same text twice, and the second
-  // message must not be dropped.
+  // Returns true if the snapshot contained a copy of the forwarded message, in which case the caller drops
+  // the Forward. The copy's id may be higher than `message_id`, but never lower, because a server gives a
+  // message a higher id if the original id is already taken. Each message of the snapshot matches at most one
+  // Forward, because a user may send the same text twice, and the second message must not be dropped.
   bool match_with_snapshot(const SendMessage& send, std::int64_t message_id) {
     const auto match = std::ranges::find_if(unmatched_messages_, [&](const StoredMessage& stored) {
       return stored.order >= message_id && stored.message.sender == send.account.user &&
@@ -250,8 +251,9 @@ class WriteToAllReplica final : public Replica {
   ReplicaList others_;
   bool is_live_ = false;  // False until the state transfer has ended.
   std::vector<std::pair<Forward, Responder>> waiting_forwards_;
-  // The messages of a recently loaded snapshot that have not also arrived as a forwarded write. They are kept
-  // so that such a write is not stored twice. See match_with_snapshot().
+  // The messages of a recently loaded snapshot for which no Forward has arrived yet. If a Forward for one of
+  // these messages does arrive, it is dropped, so that the message is not stored twice. See
+  // match_with_snapshot().
   std::vector<StoredMessage> unmatched_messages_;
 };
 

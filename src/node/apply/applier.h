@@ -49,8 +49,9 @@ struct ApplyLimits {
 struct ApplyProgress {
   std::atomic<std::uint64_t> applied{0};  // The last applied position. SQLite may not have committed it yet.
   // The last position that SQLite has committed, and that readers can therefore see. It never decreases, even
-  // when the state is rebuilt from an earlier position. Such a state serves no reads until it has reached
-  // this position again. Otherwise a stale read would report its data as fresher than it is.
+  // when the state is rebuilt from an earlier position. The rebuilt state serves no reads until it has
+  // reached this position again. Otherwise a stale read would return the rebuilt state's older data, but
+  // report the age of the newer data that was lost.
   std::atomic<std::uint64_t> committed{0};
   // The last position that is synced to the state file. The log may be compacted up to here (rule 7). The
   // value drops to zero when the state fails or is replaced.
@@ -68,9 +69,9 @@ struct ApplyProgress {
   std::atomic<std::uint64_t> reusable_bytes{0};
 };
 
-// Replaces this node's state with the received snapshot in `file`. If the log restarts after `position`, the
-// snapshot includes at least the entries up to there. `position` is none if the log keeps its entries instead
-// (see SnapshotInstaller).
+// Replaces this node's state with the received snapshot in `file`. If `position` is set, the log discards its
+// entries and continues at `position` + 1. The snapshot then includes at least the entries up to `position`.
+// If `position` is none, the log keeps its entries (see SnapshotInstaller).
 struct StateSwitch {
   std::string file;
   base::Position position;
@@ -141,9 +142,9 @@ class Applier {
           Freshness& freshness, SteadyTime now);
 
   void apply(std::vector<ApplyItem> items, SteadyTime now);
-  // Switches to a received snapshot. If `change.position` is set, the log restarts after that position. The
-  // new compaction point must then already be on disk, and the next entry passed to apply() must follow that
-  // position. Otherwise the entries continue where they left off.
+  // Switches to a received snapshot. If `change.position` is set, the new compaction point must already be on
+  // disk, and the next entry passed to apply() must be at `change.position` + 1. If `change.position` is
+  // none, the entries passed to apply() continue where they left off.
   void switch_state(const StateSwitch& change, SteadyTime now);
   // Starts copying the state to a new file. The copy is made in small steps between SQLite commits, while
   // applying continues. ApplierPorts::on_state_copied() reports the result under `id`. Only one copy runs at
@@ -160,9 +161,11 @@ class Applier {
   void serve_stale_read(PendingRead read, SteadyTime now);
   // Returns the latest time at which run_pending_work() must be called.
   [[nodiscard]] SteadyTime next_wakeup(SteadyTime now) const;
-  // Serves the reads that have become possible, and commits and checkpoints if that is due. It also reopens a
-  // failed state, and replays one batch of log entries into it per call. Finally, it takes the next step of a
-  // copy, a rehash or a purge round.
+  // Does the work that is due:
+  // - Serves the reads that have become possible.
+  // - Commits the SQLite transaction, and runs a checkpoint.
+  // - Reopens a failed state, and replays one batch of log entries into that state per call.
+  // - Takes the next step of a copy, a rehash or a purge round.
   void run_pending_work(SteadyTime now);
   // Commits, checkpoints if that is due, and closes the state. Reads that are still waiting fail.
   void stop();

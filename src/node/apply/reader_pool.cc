@@ -12,8 +12,9 @@ namespace parley::node {
 namespace {
 
 constexpr std::size_t kReadsPerSnapshot = 32;
-// Several reads share one read snapshot, but no further read starts once the read snapshot is this old. A
-// single query is short, so a read snapshot normally stays open for less than 1 s.
+// Several reads share one read snapshot, until the read snapshot is this old. The read in progress then
+// finishes, and the remaining reads get a new read snapshot. A single query is short, so a read snapshot
+// normally stays open for less than 1 s in total.
 constexpr std::chrono::milliseconds kMaxReadSnapshotAge{200};
 
 }  // namespace
@@ -49,8 +50,8 @@ void ReaderPool::set_cluster_id(const base::ClusterId& cluster_id) {
   cluster_id_ = cluster_id;
 }
 
-// The state file is checked each time it is opened, because an operator may have replaced it with any other
-// file while the state was unusable.
+// Opens the state file, and checks that the state is readable and is not ahead of this node's log. The check
+// runs on every call, because an operator may have replaced the file while the state was unusable.
 chat::StateResult<std::unique_ptr<chat::Reader>> ReaderPool::open_reader() const {
   auto opened = file_.open_reader();
   if (!opened) {

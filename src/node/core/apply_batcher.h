@@ -1,7 +1,7 @@
-// ApplyBatcher collects committed entries, and reads that have passed their read barrier, and passes them to
-// the apply thread in batches. A batch waits while the apply queue is full or a snapshot is being installed.
-// To form larger batches, a follower also briefly defers entries that no request or watch needs (may_defer).
-// Passive. Used only on the core thread.
+// ApplyBatcher passes work to the apply thread in batches. A batch consists of committed entries and of reads
+// that have passed their read barrier. A batch waits while the apply queue is full or a snapshot is being
+// installed. To form larger batches, a follower also briefly defers entries that no request or watch needs
+// (may_defer). Passive. Used only on the core thread.
 #pragma once
 
 #include <vector>

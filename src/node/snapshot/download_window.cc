@@ -65,9 +65,10 @@ bool DownloadWindow::on_piece(std::uint64_t offset_bytes, base::Payload data, St
 }
 
 // A late piece (see kToleratedQueueDelay) shrinks the window by half a piece, and a prompt piece enlarges it
-// by one piece. The window can thus halve or double within one round trip. Only a full window grows. While
-// the window is not full, the disk may be the bottleneck, so prompt pieces do not show that the link could
-// carry more.
+// by one piece. A whole window of pieces arrives in one round trip, so the window can halve or double in that
+// time. The window grows only if it is full, which means that as many requests are in flight as it allows.
+// While the window is not full, the disk may be the bottleneck, so prompt pieces do not show that the link
+// could carry more.
 void DownloadWindow::adapt_to(SteadyTime::duration round_trip) {
   const SteadyTime::duration shortest = std::min(round_trip, shortest_round_trip_.value_or(round_trip));
   shortest_round_trip_ = shortest;

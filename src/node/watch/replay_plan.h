@@ -12,12 +12,13 @@ namespace parley::node {
 // Splits the resuming watches into those that are replayed individually and those that share one scan.
 //
 // `cursors` holds the watches' positions in ascending order, and `floor` is the position up to which they
-// must be replayed. A shared scan reads the rows of all accounts, from the oldest cursor among its watches up
-// to `floor`. An individual replay reads only one account's conversations, and is assumed to cost as much as
-// scanning `individual_cost_rows` rows.
+// must be replayed: the event ring holds the events after `floor`. A shared scan reads the rows of all
+// accounts, from the oldest cursor among its watches up to `floor`. An individual replay reads only one
+// account's conversations, and is assumed to cost as much as scanning `individual_cost_rows` rows.
 //
-// Returns the first index in `cursors` from which one shared scan costs no more than replaying those watches
-// individually. The watches before that index are so far behind that individual replays are cheaper.
+// Returns the first index in `cursors` for which the watches from that index on cost no more in one shared
+// scan than in individual replays. The watches before that index are so far behind that individual replays
+// are cheaper.
 //
 // For example, 5,000 watches that missed 3,000 messages take 11.4 million steps of SQLite's virtual machine
 // individually, and 0.25 million in a shared scan.

@@ -72,12 +72,12 @@ backup_repository::Ownership ownership_of(const BackupRecord& record) {
   return {record.cluster_id, record.predecessors, record.since_unix_s};
 }
 
-// A restored cluster protects the backups of its predecessors, the clusters that it was restored from, for 30
-// days after its first backup attempt. There are two reasons:
+// For 30 days after its first backup attempt, a restored cluster protects its predecessors' backups from
+// pruning. Its predecessors are the clusters that it was restored from. The protection has two reasons:
 // - After a restore of an older backup, a predecessor's newest backup is the only copy of the writes that
-//   were rolled back. An operator who chose the wrong backup needs it to go back.
-// - A backup does not contain the retention policy, so a rebuilt machine starts with the default policy. The
-//   operator needs time to set the old policy again.
+//   were rolled back. An operator who restored the wrong backup needs that copy to recover those writes.
+// - A backup does not contain the retention policy, so a rebuilt machine starts with the default policy,
+//   which may prune backups that the old policy kept. The operator needs time to set the old policy again.
 // If the backup disk is full, only the newest backup of each predecessor is protected, so that new backups
 // can fit.
 PredecessorProtection choose_protection(const BackupAttempt& attempt, bool is_backup_disk_full) {
@@ -123,9 +123,10 @@ std::size_t prune_repository(const BackupAttempt& attempt, const Repository& rep
   return pruned->kept;
 }
 
-// Frees space after a backup did not fit, and returns text to append to the error. Pruning helps mainly if
-// the operator has lowered backup-keep. Garbage collection deletes the objects of the failed backup, and
-// those of backups that the operator has deleted.
+// Frees space after a backup did not fit, and returns text to append to the error. Old backups were already
+// pruned after the last successful backup, so pruning again helps mainly if the operator has lowered
+// backup-keep since then. Garbage collection deletes the objects of the failed backup, and those of backups
+// that the operator has deleted.
 std::string reclaim_space(const BackupAttempt& attempt, const Repository& repository,
                           PredecessorProtection protection) {
   const auto pruned = backup_repository::prune_backups(

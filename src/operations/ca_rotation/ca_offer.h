@@ -1,8 +1,8 @@
 // An offer gives a member the new CA, including its private key, before a CA rotation begins. The member
 // stores the offer, but trusts that CA only once the rotation record names it. An offer is a direct request,
 // so the key never enters the log. A direct request uses only the connection that the sender has dialled to
-// the member's address. That makes it hard for a machine with the old key to obtain the new key by
-// impersonating a member (see docs/security.md).
+// the member's address. A machine with the old key can impersonate a member, but cannot obtain the new key
+// just by connecting to the sender (see docs/security.md).
 #pragma once
 
 #include <cstdint>
@@ -22,9 +22,9 @@ inline constexpr std::string_view kCaOfferTopic = "ca_offer";
 [[nodiscard]] base::Result<void> check_uses_only_tls(const tls::CertificateManager* certificate_manager,
                                                      bool allows_plaintext);
 
-// Asks all `members` whether they can replace `old_ca`, and only then sends `new_ca` to each of them. Blocks
-// while it waits for their responses. Call it only after check_uses_only_tls() has succeeded, because the
-// offer contains a private key.
+// Asks all `members` whether they can replace `old_ca`. Only if all of them can, sends `new_ca` to each.
+// Blocks while it waits for their responses. Call it only after check_uses_only_tls() has succeeded, because
+// the offer contains a private key.
 [[nodiscard]] base::Result<void> offer_ca(ClusterAccess& cluster, const std::set<base::NodeId>& members,
                                           const tls::CertificateAuthority& old_ca,
                                           const tls::CertificateAuthority& new_ca);

@@ -1,7 +1,7 @@
 // StepDownProcedure decides how a leader that is no longer eligible gives up leadership (docs/protocol.md,
-// rules 11 and 16). The leader tries to hand over to each active voter in turn, starting with the best. If
-// none takes over and none is still catching up, the leader steps down. Private to MembershipPolicy. Used
-// only on the core's thread.
+// rules 11 and 16). An *active voter* is another voter that has responded within the election timeout. The
+// leader tries to hand over to each active voter in turn, starting with the best. If none takes over and none
+// is still catching up, the leader steps down. Private to MembershipPolicy. Used only on the core's thread.
 #pragma once
 
 #include <cstdint>
@@ -28,8 +28,9 @@ class StepDownProcedure {
   void end() { tried_.clear(); }
 
  private:
-  // Returns true if the peer's log has grown since this node began trying each voter in turn, or if the peer
-  // was not an active voter then. Such a peer is worth another attempt at a handover.
+  // In one *round*, this node tries a handover to each active voter. Returns true if the peer's log has grown
+  // since the round began, or if the peer was not an active voter when the round began. Such a peer is worth
+  // another attempt at a handover.
   [[nodiscard]] bool has_advanced(const PeerStatus& peer) const;
 
   std::vector<Member> tried_;

@@ -25,8 +25,8 @@ constexpr std::string_view kEmphasisMarkers = "*_~";
 // The kind of Slack markup that begins at a given byte of a line, or `none` for plain text.
 enum class Syntax : std::uint8_t { none, emphasis_marker, double_asterisk, code, reference, name };
 
-// Returns the length of the "<…>" at the start of `text`, or 0. The search stops at the next "<", so no byte
-// is searched twice.
+// Returns the length of the "<…>" at the start of `text`, or 0. Callers try this function at each "<" in a
+// text. The search stops at the next "<", so those calls never search the same byte twice.
 std::size_t bracketed_length(std::string_view text) {
   const std::size_t end = text.find_first_of("<>\n", 1);
   return end != kAbsent && text[end] == '>' && !is_space(text[1]) ? end + 1 : 0;
