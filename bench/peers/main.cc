@@ -1,6 +1,7 @@
 // peer_load puts the same closed-loop load on a running cluster of Parley, etcd or RabbitMQ. Each line on
-// stdin describes one load to run, and the program prints its result as one line of JSON. This lets peers.py
-// alternate between the clusters.
+// stdin describes one load to run, and the program prints its result as one line of JSON. The program waits
+// for the next line after each load, so peers.py can keep one peer_load running for each cluster, and measure
+// the clusters in turn.
 #include <fmt/format.h>
 #include <sys/types.h>
 #include <unistd.h>
@@ -53,8 +54,8 @@ struct Flags {
 
 using TargetFactory = std::function<TargetOrError(const TargetOptions&)>;
 
-// Does the set-up that all loads share, such as creating accounts. Returns a factory for targets: the objects
-// through which the load's clients use the chosen product.
+// Does the set-up that every load requires, such as creating accounts. Returns a factory for targets. A
+// target is the object through which the clients of one load use the chosen product.
 std::expected<TargetFactory, std::string> prepare(const Flags& flags) {
   if (flags.product == "etcd") {
     return make_etcd_target;

@@ -40,7 +40,7 @@ struct FetchResponse {
 // Asks a node to run a scrubber round and to send a ScrubReport. `position` is a log position that serves as
 // the request's id, so that the request can be repeated. The node starts no new round if it has started a
 // round for the same or a higher position, with the same `verifies_contents`. If `is_fresh` is set, the node
-// ignores `position` and `verifies_contents`.
+// ignores `position` and `verifies_contents`, and reports on a new round instead.
 struct ScrubRequest {
   base::Position position;
   bool verifies_contents = false;  // Read and verify every blob, instead of only checking that it exists.
@@ -54,11 +54,13 @@ struct ScrubReport {
   std::uint64_t blobs = 0;
   std::uint64_t repaired = 0;  // Missing or damaged blobs that were fetched and stored.
   std::uint64_t missing = 0;   // Missing or damaged blobs that were not repaired.
-  // True if the sender of this report is catching up, and will not report ready until the requested round has
-  // finished. That round may fetch blobs that only the requester has, so at least one of the two nodes must
-  // stay unready until the round ends (rule 22). If this flag is set, the sender stays unready. Otherwise, a
-  // requester that is catching up waits for the round. The flag is set only if the request had `is_fresh`
-  // set.
+  // True if the sender of this report is catching up, and will stay unready until the requested round has
+  // finished. The flag is set only if the request had `is_fresh` set.
+  //
+  // The round may fetch blobs that only the requester has, and an operator who sees all nodes ready may wipe
+  // the requester. At least one of the two nodes must therefore stay unready until the round ends (rule 22).
+  // If this flag is set, the sender stays unready. Otherwise, a requester that is catching up waits for the
+  // round.
   bool is_catching_up = false;
   // The missing blobs that the sender asked the other nodes for, without success. Set only if is_finished.
   std::vector<base::BlobHash> not_found{};

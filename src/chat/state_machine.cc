@@ -27,17 +27,19 @@
 namespace parley::chat {
 namespace {
 
-// The capacity of each row cache. A BoundedCache keeps a young and an old generation of up to this many rows
-// each.
+// The size of one generation of each row cache. A row cache is a BoundedCache, which keeps a young and an old
+// generation, so the cache can hold twice this many rows.
 constexpr std::size_t kWriterCacheRows = 100'000;
 // A checkpoint runs in the background only if it has more than this much to copy.
 constexpr std::uint64_t kMinBackgroundCheckpointBytes = 1024 * 1024;
 // Once SQLite's WAL is this many times larger than the checkpoint threshold
 // (StateOptions::checkpoint_wal_size_bytes), the apply thread pauses to checkpoint and empty the WAL. This
-// limits the WAL's size, unless a read outlasts kLongReaderWait_ms.
+// limits the WAL's size, unless a read outlasts kLongReaderWait_ms: the WAL cannot be emptied during a read,
+// and the apply thread waits no longer than that.
 constexpr int kBlockingCheckpointFactor = 4;
-// Readers can keep a checkpoint from restarting SQLite's WAL. The next attempt then waits until the part of
-// the WAL that is not copied yet exceeds (checkpoint threshold / kCheckpointRetryDivisor) bytes.
+// After a checkpoint has copied all of SQLite's WAL, SQLite can *restart* the WAL, which means writing it
+// from the beginning again. Readers can prevent that. The next checkpoint then waits until the part of the
+// WAL that is not copied yet exceeds (checkpoint threshold / kCheckpointRetryDivisor) bytes.
 constexpr int kCheckpointRetryDivisor = 4;
 // How long a checkpoint waits for the reads in progress. SQLite cannot restart a WAL that is being read, so
 // without a wait, overlapping reads could prevent the restart forever. The short wait is enough for ordinary
@@ -252,8 +254,9 @@ struct StateMachine::State {
     if (code == SQLITE_OK && mode == SQLITE_CHECKPOINT_TRUNCATE) {
       on_wal_restarted();
     }
-    // Judge the result by the frame counts. SQLite can return SQLITE_BUSY even after copying all frames, if a
-    // reader keeps the WAL from restarting. The counts are negative if the checkpoint could not run at all.
+    // Judge the result by the two numbers of frames, and not by `code`. SQLite can return SQLITE_BUSY even
+    // after copying all frames, if a reader keeps the WAL from restarting. The numbers are negative if the
+    // checkpoint could not run at all.
     if (frames < 0 || frames != copied_frames) {
       return false;
     }
@@ -462,8 +465,9 @@ StateResult<bool> StateMachine::checkpoint_if_due() {
         state.wal_exceeds(limit, 0) &&
         state.wal_exceeds(limit / kCheckpointRetryDivisor, state.checkpointed_frames);
     if (state.uncommitted != 0 || !(must_shrink || made_progress || has_outgrown_limit)) {
-      // A checkpoint cannot run inside a transaction. Outside one, it is due only if SQLite's WAL exceeds the
-      // limit, or if a background checkpoint has just made progress and its remainder must be copied.
+      // A checkpoint cannot run inside a transaction. If no transaction is open, a checkpoint is due only if
+      // SQLite's WAL exceeds the limit, or if a background checkpoint has just made progress and the
+      // remaining frames must be copied.
       return false;
     }
     if (must_shrink) {
@@ -512,8 +516,9 @@ StateResult<bool> StateMachine::purge_wal() {
     }
     // Drop the cached pages. They may still hold deleted rows, which a later write would copy to the WAL.
     sqlite3_db_release_memory(state.db->getHandle());
-    // Start a new WAL with a write that changes nothing. The stored page checksums are tied to the WAL's
-    // header, so a restart with an empty WAL would discard them.
+    // Start a new WAL with a write that changes nothing. An empty WAL has no header, and ChecksumVfs needs
+    // that header to tell whether the stored page checksums are current. If the state were reopened with an
+    // empty WAL, the VFS would discard the checksums.
     const std::string version = state.db->execAndGet("PRAGMA user_version").getString();
     state.db->exec("PRAGMA user_version = " + version);
     return true;
@@ -591,8 +596,8 @@ StateResult<void> StateMachine::mark_diverged() {
     state.in_transaction = false;
     state.uncommitted = 0;
     state.background_checkpoint.reset();
-    // Checkpoint, so that the record that this state has diverged is synced. Otherwise a power loss could
-    // undo that record, and the file would appear valid again.
+    // The commit above has marked this state as diverged. Run a checkpoint to sync that mark to disk.
+    // Otherwise a power loss could undo the mark, and the file would appear valid again.
     (void)state.checkpoint(SQLITE_CHECKPOINT_PASSIVE);
   });
 }

@@ -50,10 +50,13 @@ Limits within_record_size(Limits limits) {
 // from `record.shared`, so this function lowers that position until none of them is behind it. The next
 // leader may then repeat deliveries to those receivers, but skips none.
 //
-// Hooks are listed first, even those that are up to date. The outage of a large push service can lower
-// `record.shared` by a day, and an unlisted hook would then get a day of calls again after a failover.
-// Subscriptions come next, the farthest behind first. A receiver that is exactly at `record.shared` is not
-// listed.
+// Hooks get a place in the list first, even those that are up to date. During the outage of a large push
+// service, more subscriptions can fall behind than the list holds, which can lower `record.shared` by a day.
+// An unlisted hook would then get a day of calls again after a failover. Subscriptions come next, the
+// farthest behind first.
+//
+// Finally, the function removes from the list every receiver that is exactly at `record.shared`, because such
+// a receiver resumes from there anyway.
 void list_positions(std::vector<Positions::Lagging> hooks, std::vector<Positions::Lagging> subscriptions,
                     std::size_t limit, Positions& record) {
   const auto farthest_first = [](const Positions::Lagging& entry) {
@@ -99,9 +102,10 @@ bool Dispatcher::needs_catch_up(const RetryQueue& queue) const {
   return !queue.is_paused() && queue.scanned() < head_;
 }
 
-// The scans alternate between the receivers that are nearest to the head and the receiver that is farthest
-// from it. A receiver that is a day behind therefore does not delay those that are a second behind, and the
-// scans for the farthest receiver also serve every other receiver whose position they pass.
+// Successive catch-up scans alternate between the receivers that are nearest to the head and the receiver
+// that is farthest from it. A receiver that is a day behind therefore does not delay those that are a second
+// behind. A scan for the farthest receiver also serves every other receiver whose position is in the scanned
+// range.
 std::optional<chat::ScanRequest> Dispatcher::catch_up_scan() {
   if (!may_need_catch_up_) {
     return std::nullopt;
@@ -196,8 +200,9 @@ void Dispatcher::update_receivers(const std::vector<chat::Receiver>& receivers) 
     if (known == receivers_.end()) {
       add_receiver(receiver, base::Position());
     } else if (Slot& slot = known->second; slot.queue.receiver().version != receiver.version) {
-      // A hook may have been enabled again. Unless the positions are saved soon, a new leader would scan and
-      // deliver the messages that were sent while the hook was disabled.
+      // A hook may have been enabled again. While it was disabled, its delivery position advanced without any
+      // deliveries. Save that position soon. Otherwise a new leader would resume from an older position, and
+      // deliver messages that were sent while the hook was disabled.
       unsaved_ = Unsaved::urgent_changes;
       slot.queue.set_receiver(receiver);
       schedule(slot);

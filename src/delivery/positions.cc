@@ -1,5 +1,6 @@
-// The encoding consists of a version byte and then the members of Positions in order. Each list begins with
-// its length in 32 bits. All other numbers have 64 bits, and all are little-endian.
+// Encodes and decodes Positions. The encoding consists of a version byte and then the struct's fields in
+// order. Each list begins with its length in 32 bits. All other numbers have 64 bits, and all are
+// little-endian.
 #include "delivery/positions.h"
 
 #include <algorithm>

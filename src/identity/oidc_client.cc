@@ -27,8 +27,9 @@ std::string requested_scopes(const OidcSettings& settings) {
   return fmt::to_string(fmt::join(scopes, " "));
 }
 
-// Fetches the person's claims from the provider's user info endpoint, if it has one. A failure fails the
-// login, because a missing claim could otherwise remove a person's admin rights.
+// Fetches the person's claims from the provider's user info endpoint, if it has one. If the request fails,
+// the login fails too. A claim can determine whether a person is an admin, so a login with missing claims
+// could remove the person's admin rights.
 Result<Json> fetch_user_info(const ProviderHttp& http, const Provider& provider, const Tokens& tokens,
                              std::string_view subject) {
   if (provider.userinfo_endpoint.empty()) {
@@ -103,8 +104,9 @@ Result<Identity> OidcClient::redeem(const OidcSettings& settings, const LoginAtt
   }
   auto claims = verify_token_signature(tokens->id_token, provider->keys);
   if (!claims) {
-    // The provider may have rotated its key, even under the same key id. This refresh needs no rate limit,
-    // because the token came directly from the provider, in exchange for a valid code.
+    // The provider may have rotated its key, even under the same key id, so fetch its keys again. This needs
+    // no rate limit, because a client cannot trigger it with a forged token: the token came directly from the
+    // provider, in exchange for a valid code.
     const auto refreshed = cache_->refresh(http, settings.issuer, unix_ms);
     if (!refreshed) {
       return std::unexpected(refreshed.error());

@@ -111,8 +111,8 @@ class LoadGenerator::Engine {
   ServerAffinity affinity_;
   std::optional<RateSchedule> schedule_;
   std::mt19937_64 random_{std::random_device{}()};
-  // The cluster's time minus the local time, which is added to the timestamp in each new request id. It stays
-  // zero until a node rejects a request id because its timestamp is too far from the cluster's time.
+  // The cluster's time minus the local time. This offset is added to the timestamp in each new request id. It
+  // stays zero until a node rejects a request id because its timestamp is too far from the cluster's time.
   std::int64_t clock_offset_ms_ = 0;
   std::string recipient_;  // The recipient of all sends. Empty for random recipients.
   grpc::CompletionQueue queue_;

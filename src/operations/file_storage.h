@@ -1,10 +1,11 @@
 // FileStorage connects a node with the file store (docs/operate/file-store.md). It owns the parts in
-// file_store/ and their threads, and directs each of the node's blob calls to the store, to the nodes' disks,
-// or to both. On a node without a file store in its settings, it uses only the nodes' disks, but still
-// rereads the file storage record and answers the other members' requests for a MemberReport.
+// file_store/ and their threads. When the node reads or writes a blob, FileStorage decides whether to use the
+// store, the nodes' disks, or both. On a node without a file store in its settings, it uses only the nodes'
+// disks, but still rereads the file storage record and answers the other members' requests for a
+// MemberReport.
 //
-// Thread-safe, except that one thread must call start() and stop(). The replica must stop before this object
-// is destroyed.
+// Thread-safe, except that start() and stop() must be called on the same thread. The replica must stop before
+// this object is destroyed.
 #pragma once
 
 #include <memory>

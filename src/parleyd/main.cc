@@ -359,8 +359,8 @@ int main(int argc, char** argv) {
   {
     const parley::parleyd::LoggingScope logging;
     parley::base::use_system_dns_resolver();
-    // Turn off protobuf's own logging. Malformed requests need no log line, because the client that sent one
-    // receives an error.
+    // Turn off protobuf's own logging, which can write a line when a request is malformed. That line is not
+    // needed, because the client that sent the request receives an error.
     google::protobuf::SetLogHandler(nullptr);
     if (const auto exit_code = parley::parleyd::run(*options)) {
       return *exit_code;

@@ -1,5 +1,5 @@
-// Describes the methods of the API: their names, whether they stream, and whether they write. The table
-// itself is in service.cc.
+// Describes the methods of the API: their names, whether they stream, and whether they write. The table of
+// all methods is in service.cc.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-// The limits for the body of an incoming request and of a bot's reply. They are checked before the JSON is
-// parsed.
+// The limits for the body of a post to an incoming hook, and for the body of a bot's reply. They are checked
+// before the JSON is parsed.
 #pragma once
 
 #include <cstddef>

@@ -362,7 +362,7 @@ TEST_F(GrpcApi, WatchDeliversEventsAndEndsWhenClientCancels) {
 }
 
 // The server must flush replayed events immediately. If it failed to, its next keepalive ping would flush
-// them and hide the failure, so the test's deadline expires before that ping.
+// them and hide the failure. The test therefore sets a deadline that expires before that ping.
 TEST_F(GrpcApi, ResumedWatchReplaysMissedMessagesImmediately) {
   const User alice = api_.create_account("alice");
   v1::WatchRequest from;

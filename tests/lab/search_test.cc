@@ -26,7 +26,8 @@ std::size_t distinct_schedules_of_length(std::size_t length) {
 TEST(LabSearch, TheEnumerationCoversItsAlphabet) {
   EXPECT_EQ(distinct_schedules_of_length(1), 2);
   // Count the schedules of two steps. At the start, 22 actions have an effect: 2 sends, 2 reads, 3 crashes
-  // and 15 cuts. The first step has one of 3 waits, and the two actions are either
+  // and 15 network partitions. The first step is followed by one of 3 waits, while the wait after the last
+  // step is fixed. Every schedule must contain a send, so the two actions are either
   // - one of the 2 sends, followed by any of the 22 actions, or
   // - one of the other 20 actions, followed by one of the 2 sends.
   EXPECT_EQ(distinct_schedules_of_length(2), 3 * (2 * 22 + 20 * 2));

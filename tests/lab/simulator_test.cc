@@ -17,8 +17,8 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-// A replica for testing the simulator. The test's client sends each message's text to server 1 as the type of
-// a call, and that type selects what this replica does.
+// A replica for testing the simulator. For each chat message, the test's client calls server 1, and puts the
+// message's text into the call's `type` field. That field selects what this replica does.
 class ProbeReplica final : public Replica {
  public:
   explicit ProbeReplica(const ReplicaContext& context)

@@ -102,8 +102,8 @@ TEST(CallContent, DescribesACommandAndADirectMessage) {
   EXPECT_FALSE(direct.at("data").contains("command"));
 }
 
-// The expected secret was computed with Python's hmac module. It must never change, because receivers store
-// it.
+// The expected secret was computed with Python's hmac module. The secret for a given key and salt must never
+// change, because the hooks' servers store their secrets.
 TEST(CallContent, ASigningSecretDependsOnlyOnTheRootKeyAndTheSalt) {
   const IntegrationKeys keys(std::string(IntegrationKeys::kRootKeyBytes, 'r'), web_push::VapidKey::generate(),
                              *web_push::Contact::parse("ann@example.org"));

@@ -14,8 +14,9 @@
 namespace parley::raft::testing {
 namespace {
 
-// How many ticks a restarted node gets to become a voter again. This is long enough to catch up and commit a
-// membership change, but too short to also keep up for `settled_ticks`, as a new member must.
+// The number of ticks within which a restarted node must become a voter again. This is long enough to catch
+// up and commit a membership change. It is too short to also keep up for `settled_ticks`, so the tests fail
+// if the policy makes a returning voter wait like a new member.
 constexpr int kTicksToReturn = 5;
 
 PolicyResult refused(PolicyError error, std::vector<NodeId> nodes = {}) {

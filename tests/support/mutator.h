@@ -1,5 +1,5 @@
-// Helpers for tests that send malformed requests. fill_valid() gives the common fields of any request valid
-// values, and Mutator changes one of the request's fields or bytes at random, from a seed. Not thread-safe.
+// Helpers for tests that send malformed requests. fill_valid() sets the common fields of any request to valid
+// values. Mutator changes one of the request's fields or bytes at random, from a seed. Not thread-safe.
 #pragma once
 
 #include <google/protobuf/message.h>

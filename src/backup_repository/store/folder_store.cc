@@ -21,9 +21,9 @@ namespace {
 constexpr const char* kNoSpaceRemedy =
     "; free space on that disk, lower backup-keep, or set backup-to to another disk or an S3 bucket";
 
-// Returns how much free space data objects must leave on a disk. On a disk of 1 GiB or more, this is 256 MiB
-// above the level at which a node refuses uploads (see blobs/store.cc). A node refuses other writes only when
-// even less space is free.
+// Returns the number of bytes that must stay free on a disk after a data object is written, because a node
+// may use the same disk. On a disk of 1 GiB or more, this is 256 MiB above the level at which a node refuses
+// uploads (see blobs/store.cc). A node refuses other writes only when even less space is free.
 std::uint64_t space_to_leave_free(std::uint64_t disk_bytes) {
   return std::min<std::uint64_t>(512U << 20U, disk_bytes / 2) +
          std::min<std::uint64_t>(2ULL << 30U, disk_bytes / 20);

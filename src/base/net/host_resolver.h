@@ -26,8 +26,8 @@ class HostResolver {
   explicit HostResolver(std::function<Addresses(const std::string& host)> lookup = system_lookup);
 
   // Returns the cached addresses of `host`, and starts a lookup in the background to refresh them. If no
-  // lookup of this name has finished yet, waits for the result until `deadline`, which by default means not
-  // at all. A numeric address is returned at once.
+  // lookup of this name has finished yet, waits for the result until `deadline`. With the default deadline,
+  // the method does not wait. A numeric address is returned at once.
   [[nodiscard]] std::expected<Addresses, ResolveError> resolve(const std::string& host, Time deadline = {});
 
   // Calls getaddrinfo() on the caller's thread, without the cache. Returns an empty list on failure.

@@ -46,8 +46,8 @@ std::optional<base::Error> find_failure(const BenchReport& report) {
   return std::nullopt;
 }
 
-// Reports the accounts that could not be deleted, and the commands that delete them. Those commands use a
-// separate profile, so that they do not replace the user's own session.
+// Reports the accounts that could not be deleted, and the commands that delete them. Those commands log in as
+// each account. They use a separate profile, so that the login does not replace the user's own session.
 void report_leftover_accounts(const CliContext& context, const std::vector<load::LeftoverAccount>& leftover,
                               bool succeeded) {
   std::string names;

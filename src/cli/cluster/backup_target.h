@@ -15,8 +15,8 @@ namespace parley::cli {
 
 class BackupTarget {
  public:
-  // "-", /dev/stdout, /dev/fd/N, FIFOs and character devices are streams. Opening a FIFO waits for its
-  // reader. Any other path must not exist yet.
+  // Opens the target. "-", /dev/stdout, /dev/fd/N, FIFOs and character devices are streams. Any other path
+  // names a new file, which must not exist yet. For a FIFO, this function waits until the FIFO has a reader.
   [[nodiscard]] static std::expected<BackupTarget, std::string> open(const std::string& path);
 
   [[nodiscard]] bool is_stream() const { return stream_.fd() >= 0; }

@@ -86,8 +86,8 @@ void StatusPoller::poll_node(std::size_t node, const base::Address& address, con
       const std::scoped_lock lock(mutex_);
       latest_[node] = response ? std::optional(to_node_status(*response)) : std::nullopt;
     }
-    // All threads poll at the same multiples of the interval, so that the nodes' log positions are
-    // comparable.
+    // Sleep until the clock reaches the next multiple of the interval. All threads then poll their nodes at
+    // the same moment, so the nodes' log positions are comparable.
     const Time now = std::chrono::steady_clock::now();
     base::sleep_unless_stopped(kStatusInterval - now.time_since_epoch() % kStatusInterval, stop);
   }

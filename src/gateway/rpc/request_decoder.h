@@ -16,8 +16,8 @@
 namespace parley::gateway {
 
 // Decodes `message` into protobuf bytes. Returns nullopt if decoding and then parsing the result would cost
-// more than `max_work_bytes`, in WorkerPool's "work bytes". `message` can then be passed again with a higher
-// limit. Thread-safe.
+// more than `max_work_bytes`. `message` can then be passed again with a higher limit. A *work byte* is
+// WorkerPool's unit of cost: about the time to parse one byte of protobuf. Thread-safe.
 [[nodiscard]] std::optional<base::Result<std::string>> try_decode(const RpcMethod& method,
                                                                   RequestMessage& message,
                                                                   std::size_t max_work_bytes);

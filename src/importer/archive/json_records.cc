@@ -39,8 +39,9 @@ void replace_unpaired_surrogates(std::string& json) {
   }
 }
 
-// Returns the JSON library's explanation without its position, which is relative to the record, and without
-// the quoted input, which may contain an access token.
+// Returns the JSON library's explanation of a syntax error, without two of its parts:
+// - The line and column. They count from the start of the record, so they would not match the file.
+// - The quoted input, which may contain an access token.
 std::string_view syntax_error_cause(std::string_view what) {
   what = what.substr(0, what.find("; last read"));
   return what.substr(what.find(": ") + 2);

@@ -1,9 +1,9 @@
 // BatchSender proposes batches of ImportMessage commands until each message is stored, and counts the stored
 // messages. It keeps two batches in flight, so that the nodes replicate one while they apply the other.
 //
-// Each command names the previous message, so a command that is refused or applied late makes all later
-// commands fail too. The sender then proposes the failed commands again, one batch at a time.
-// Not thread-safe.
+// Each command names the previous message, and is refused unless that message has been imported. If one
+// command is refused or applied late, all later commands therefore fail too. BatchSender then proposes the
+// failed commands again, one batch at a time. Not thread-safe.
 #pragma once
 
 #include <deque>

@@ -162,7 +162,7 @@ class RaftReplica final : public Replica {
 
   void on_leadership_change() {
     // Ask the clients of all waiting writes to retry, because another leader may commit different entries at
-    // those indexes.
+    // the log indexes of those writes.
     for (const auto& [index, respond] : std::exchange(writes_, {})) redirect(respond);
 
     const raft::Term term = core_.term();

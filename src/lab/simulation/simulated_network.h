@@ -1,5 +1,5 @@
-// SimulatedNetwork provides the Environment of every simulated node: it carries their messages, runs their
-// timers, and drops the callbacks of a server that has crashed. Not thread-safe.
+// SimulatedNetwork provides the Environment of every simulated server and client: it carries their messages,
+// runs their timers, and drops the callbacks of a server that has crashed. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -29,8 +29,8 @@ class SimulatedNetwork {
   // Drops the server's timers and pending calls. Messages that it has already sent still arrive.
   void disconnect(ServerId server);
 
-  // These count the messages that were sent, in total and because of one operation. Periodic messages, such
-  // as heartbeats, are not counted.
+  // These methods return the total number of messages that were sent, and the number that one operation
+  // caused. Periodic messages, such as heartbeats, are not counted.
   [[nodiscard]] std::size_t messages_sent() const { return messages_sent_; }
   [[nodiscard]] std::uint32_t messages_caused_by(std::size_t operation) const;
 

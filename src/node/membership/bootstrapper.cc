@@ -9,8 +9,8 @@
 namespace parley::node {
 namespace {
 
-// The limit on the peers with an empty log whose Hellos are kept. Beyond it, only the Hellos of nodes in the
-// `--cluster` list are added.
+// This node keeps the Hello of each peer that has an empty log. Once it has kept this many Hellos, it adds
+// only those of nodes in the `--cluster` list.
 constexpr std::size_t kMaxEmptyPeers = 64;
 
 bool contains_member(const std::vector<raft::Member>& members, const raft::Member& member) {

@@ -4,8 +4,8 @@
 // in one of two ways:
 // - A snapshot that is ahead of the node's committed entries is installed through Raft, and the log restarts
 //   after it.
-// - Any other snapshot can still replace an unusable state, unless it is older than the log's compaction
-//   point. The log then keeps its entries, and only records the name of the new state file.
+// - Any other snapshot can still replace an unusable state. The log then keeps its entries, and only records
+//   the name of the new state file. The snapshot must not be older than the log's compaction point.
 //
 // Passive. Used only on the core thread.
 #pragma once
@@ -28,9 +28,11 @@ class SnapshotInstaller {
   SnapshotInstaller(RaftLog& log, SnapshotPorts& ports, const ApplyProgress& progress,
                     std::string state_file);
 
-  // Requests a snapshot if the state is unusable, and advances a running download. `may_compact` is true if
-  // all members are known or assumed to run a release that supports compaction. `can_leader_send` is true if
-  // the leader's release can send snapshots.
+  // Requests a snapshot if the state is unusable, and advances a running download.
+  // - `may_compact` is true if all members are known or assumed to run a release that supports compaction.
+  //   install_snapshot() uses this value later, because installing a snapshot compacts the log.
+  // - `can_leader_send` is true if the leader's release can send snapshots. If it is false, this method
+  //   requests no snapshot.
   void tick(bool is_bootstrapped, bool may_compact, bool can_leader_send, SteadyTime now);
   // Requests a snapshot because the leader has compacted entries that this node needs.
   void request_snapshot(const raft::SnapshotWanted& wanted, SteadyTime now) {

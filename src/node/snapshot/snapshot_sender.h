@@ -53,8 +53,8 @@ class SnapshotSender {
   struct Creating {
     std::uint64_t id = 0;
     raft::Index after;
-    // The peers that have asked for the snapshot. They get its first piece as soon as it is ready, because
-    // they would repeat their requests only after a timeout.
+    // The peers that have asked for the snapshot. As soon as the snapshot is ready, the sender sends them its
+    // first piece. Otherwise they would get nothing until they repeat their requests after a timeout.
     std::map<base::NodeId, raft::Member> waiting;
   };
   struct Ready {

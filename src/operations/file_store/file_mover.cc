@@ -102,9 +102,10 @@ FileMover::Step FileMover::step() {
   if (view->record.phase == FilePhase::on_nodes) {
     guard_.forget_fork();
   } else if (const auto store = open_(view->record)) {
-    // A failure of maintain() is ignored, because it must not hold up a move, for example away from a full
-    // store. That is safe: the guard retries later, and the GarbageCollector makes a claim and checks for
-    // foreign claims before it deletes anything.
+    // maintain() makes claims and checks for foreign claims, to detect a fork. Its failure is ignored,
+    // because that must not hold up a move. For example, a full store may reject a claim, but the files must
+    // still be able to move out of that store. Ignoring the failure is safe: the guard retries later, and the
+    // GarbageCollector makes a claim and checks for foreign claims itself before it deletes anything.
     std::ignore = guard_.maintain(*store, view->position);
   }
   const MemberReports reports = cluster_.ask_members({});
@@ -278,8 +279,8 @@ FileMover::Step FileMover::finish_copying_back(View view) {
                  : copied.error());
     }
   }
-  // Require a second survey of the nodes' blobs. The first may have included scrubber rounds that began
-  // during the copying, and so checked only the chunks that had been copied by then.
+  // Require a second survey of the nodes' blobs. The first survey may have included scrubber rounds that
+  // began during the copying. Such a round has checked only the chunks that had been copied by then.
   if (!std::exchange(has_finished_survey_, true)) {
     return Next::at_once;
   }

@@ -1,7 +1,7 @@
 // DeliveryHistory holds this node's recent outgoing calls, failed pushes and received hook posts, so that
-// admins can see why a hook or a push fails. The entries are not replicated, because a refused post must not
-// change the state, and a failing receiver must not fill the log. Each node keeps its entries in memory, so
-// collect() asks all members.
+// admins can see why a hook or a push fails. This history is not replicated, because a refused post must not
+// change the state, and a failing receiver must not fill the log. Each node keeps only its own history, in
+// memory, so collect() asks all members.
 //
 // Thread-safe. Only collect() blocks. The object must outlive the ClusterAccess's threads, which call it.
 #pragma once
@@ -26,8 +26,9 @@ class DeliveryHistory {
   DeliveryHistory(const DeliveryHistory&) = delete;
   DeliveryHistory& operator=(const DeliveryHistory&) = delete;
 
-  // Keeps the newest 20 attempts and the newest failure of each of the 256 most recently used hooks. In all
-  // methods, a `hook` of none stands for the pushes of all accounts. Successful pushes are not kept.
+  // Records an attempt. The history covers the 256 most recently used hooks. For each hook, it keeps the
+  // newest 20 attempts and the newest failure. In all methods, the hook id zero (none) stands for the pushes
+  // of all accounts. Successful pushes are not kept.
   void record(chat::HookId hook, service::DeliveryAttempt attempt);
 
   // Returns the newest failure that this node has recorded, even if later attempts have succeeded.

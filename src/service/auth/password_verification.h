@@ -1,9 +1,10 @@
 // Verifies passwords, for logins and for writes that require the password, and enforces the login rate limit.
 //
-// The slow hash runs in the PasswordPool, outside any read snapshot. The command therefore carries the
-// version of the password that was verified, and the state machine refuses the command if the password has
-// changed since (rule 4). A wrong password is recorded in the log before the caller gets the error (rule 18),
-// unless the cluster's state format is too old to count failed logins.
+// The slow hash runs in the PasswordPool, outside any read snapshot, so the password can change in the
+// meantime. The command for the login or write therefore carries the version of the password that was
+// verified, and the state machine refuses the command if the password has changed since (rule 4). A wrong
+// password is recorded in the log before the caller gets the error (rule 18), unless the cluster's state
+// format is too old to count failed logins.
 //
 // The functions may be called on any thread. Internal to src/service.
 #pragma once
@@ -45,8 +46,8 @@ struct PasswordWrite {
                               const std::optional<chat::Origin>&)>
       make_command;
   // Optional. Completes the command after the password check, for example by hashing a new password. It also
-  // runs after a wrong password, so that the response time reveals nothing, unless the state format is too
-  // old to count failed logins.
+  // runs after a wrong password, so that the response time reveals nothing. The exception is a state format
+  // that is too old to count failed logins: a wrong password then fails the call at once.
   std::move_only_function<void(chat::Command, std::move_only_function<void(chat::Command)>)> prepare;
   WriteCallback on_success;
 };

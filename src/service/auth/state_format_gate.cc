@@ -8,8 +8,8 @@
 namespace parley::service {
 
 // A format is usable if the state is in that format already, or if all members report that they support it.
-// The first condition needs no reports, because every member supported the format when the state was
-// upgraded. It therefore also holds while some members are unreachable.
+// In the first case the members need not report anything, because every member supported the format when the
+// state was upgraded. The format then stays usable even while some members are unreachable.
 bool is_format_usable(const CallBase& call, chat::StateFormat format) {
   return call.service().format >= format ||
          call.node().status().newest_common_command >= chat::newest_command_of(format);

@@ -57,7 +57,8 @@ base::Result<chat::AccountId> find_enrolling_account(const CallBase& call, chat:
 }
 
 // Builds the second factor that the request adds, and verifies the registration of a passkey. The code of an
-// authenticator app is not checked here, because a retry of the request may arrive after the code expires.
+// authenticator app is not checked here, but in propose_factor_if_current(). A retry of a successful request
+// may arrive after the code has expired, and that function lets such a retry succeed.
 base::Result<chat::SecondFactor> validate_new_factor(const v1::AddSecondFactorRequest& request,
                                                      const Enrollment& enrollment, const LoginKey& key) {
   const auto label = chat::check_line(request.label(), "label", kMaxLoginLabelChars);
@@ -126,8 +127,8 @@ void respond_with_added_factor(const AddFactorCall& call, const chat::CommandRes
 }
 
 // Fails the call with `refusal`. However, if an earlier attempt added the factor in the last two minutes, the
-// call succeeds instead (rule 5). Refusing such a retry would leave the user with a second factor but without
-// its recovery codes.
+// call succeeds instead (rule 5). The recovery codes are in the response, which the client may not have
+// received. Refusing such a retry would leave the user with a second factor but without its recovery codes.
 void refuse_unless_already_added(const AddFactorCall& call, const chat::AddSecondFactor& command,
                                  const base::Error& refusal) {
   read_unauthenticated(call, false, [call, command, refusal](chat::Reader& reader, const node::AsOf&) {
@@ -256,8 +257,9 @@ void begin_enrollment(const CallPtr<v1::BeginEnrollmentRequest, v1::BeginEnrollm
                                              chat_info->name.empty() ? "Parley" : chat_info->name,
                                              methods->account.name));
     response.set_passkey_challenge(enrollment.passkey_challenge());
-    // An authenticator replaces a passkey that has the same host and user id. Two chats on one host can use
-    // the same account id, so the user id also contains the account's creation time.
+    // When a device creates a passkey, it overwrites any passkey that it holds for the same host and user id.
+    // Two chats on one host can use the same account id, so the user id also contains the account's creation
+    // time.
     response.set_passkey_user_id(std::to_string(account->value()) + "-" +
                                  std::to_string(methods->account.created_at_unix_ms));
     add_passkey_ids(*methods, *response.mutable_passkey_ids());

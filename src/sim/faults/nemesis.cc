@@ -188,8 +188,9 @@ bool Nemesis::fail_all_power() {
   return true;
 }
 
-// Cuts one node's power and makes some other nodes unreachable. The votes and acknowledgements that the node
-// sent before the failure may then be known only to the unreachable nodes.
+// Cuts one node's power and makes some other nodes unreachable. This tests that the node synced its votes and
+// acknowledgements before it sent them. If the node lost them in the power failure, only the unreachable
+// nodes might still know of them.
 bool Nemesis::fail_power_with_others_unreachable() {
   SimulatedNode* const victim = &leader_or_any();
   if (!crash_and_restart(victim, CrashKind::power_failed)) {
@@ -244,8 +245,8 @@ bool Nemesis::crash_during_disk_work() {
   return arm_crash(leader_or_any(), rng_.pick(works));
 }
 
-// Makes a node crash while it receives or installs a snapshot. The crash is prepared on all nodes, because
-// any of them may be the next to receive a snapshot.
+// Makes a node crash while it receives or installs a snapshot. The crash is armed on all nodes, because any
+// of them may be the next to receive a snapshot.
 bool Nemesis::crash_during_snapshot() {
   const DiskWork work = rng_.coin() ? DiskWork::receives_snapshot : DiskWork::installs_snapshot;
   for (const auto& node : nodes_) {
@@ -515,9 +516,9 @@ void Nemesis::heal(SimulatedNode& node) {
 }
 
 // Heals the network and every node, but leaves wall clocks as they are. Crashes that are still waiting for
-// their trigger (SimulatedNode::crash_during()) stay armed. Most snapshots are transferred after healing, so
-// crashes during a snapshot would otherwise rarely happen. Each such crash happens once, and the node
-// restarts soon.
+// their trigger (SimulatedNode::crash_during()) stay armed. Disarming them would make crashes during a
+// snapshot rare, because most snapshots are transferred after healing. Each armed crash happens once, and the
+// node restarts soon.
 void Nemesis::heal_all() {
   context_.trace.record("== all faults are healed");
   context_.network.heal_all();

@@ -1,6 +1,6 @@
 // SimulatedNode is one machine in the simulator. It runs Parley's production code (core loop, applier, state
-// machine, log) in virtual time, wired together as in ReplicaComponents but without threads. The node owns
-// the disk, whose synced data survives crashes, and at most one running process (ProcessRun). Not
+// machine, log) in virtual time, wired together as in ReplicaComponents but without threads. The node owns a
+// disk and at most one running process (ProcessRun). The disk's synced data survives crashes. Not
 // thread-safe.
 #pragma once
 
@@ -47,9 +47,9 @@ class SimulatedNode {
   // Ends the process at once. Its pending requests never get a response.
   void crash(CrashKind kind);
   // Arms a crash for the next time that the node does `work`. The node crashes at disk operation number
-  // `operation`, counted from 0 at the start of that work, and restarts shortly afterwards. The default is a
-  // random number. If the work takes fewer operations, the crash hits later work. Does nothing if a crash is
-  // already armed.
+  // `operation`, counted from 0 at the start of that work, and restarts shortly afterwards. If `operation` is
+  // omitted, a random number is used. If the work takes fewer operations, the crash hits later work. Does
+  // nothing if a crash is already armed.
   void crash_during(DiskWork work, CrashKind kind, std::optional<std::uint64_t> operation = std::nullopt);
   // Cancels the crash that crash_during() has armed. Such a crash first stops the simulated disk, and then
   // ends the process. If the disk has already stopped, it is too late to cancel, so this method ends the
@@ -116,8 +116,9 @@ class SimulatedNode {
   [[nodiscard]] chat::StateOptions state_options() const {
     return {.path = folder_ + "/" + state_file_, .vfs = sqlite_disk_->vfs()};
   }
-  // Returns the last applied position that is committed in the state file. To be cheap, it uses only a SQLite
-  // connection that is already open, and returns nullopt if there is none.
+  // Returns the last applied position that a committed SQLite transaction has written to the state file. To
+  // be cheap, this method uses only a SQLite connection that is already open, and returns nullopt if there is
+  // none.
   [[nodiscard]] std::optional<base::Position> peek_committed_position() const;
 
  private:

@@ -14,8 +14,8 @@ constexpr Duration kReadinessPollEvery{10'000};
 constexpr Duration kLongestStop{2'000'000};  // Long enough for the stopped voters to be demoted.
 constexpr Duration kLongestJoinStage{3'000'000};
 
-// Runs the cluster until `condition` holds, which is too expensive to check after every event. Returns false
-// after the timeout.
+// Runs the cluster until `condition` holds. Checking the condition after every event would be too expensive,
+// so this function checks it at most once per kReadinessPollEvery. Returns false after the timeout.
 bool poll_until(SimulatedCluster& cluster, const std::function<bool()>& condition, Duration timeout) {
   Time next_poll{0};
   return cluster.run_until(

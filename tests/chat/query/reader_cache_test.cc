@@ -1,6 +1,6 @@
 // Tests the caches that a Reader keeps between read snapshots (docs/state-machine.md, "The caches of
-// readers"). The reference is the harness's own Reader, which has no change journal and reads everything
-// from SQLite.
+// readers"). The expected results come from the harness's own Reader, which has no change journal and reads
+// everything from SQLite.
 #include <gmock/gmock.h>
 
 #include <algorithm>

@@ -61,8 +61,9 @@ TEST(Cluster, DataSurvivesRestartOfAllNodes) {
   EXPECT_THAT(cluster.inbox(1, ReadMode::linearizable, anna), ElementsAre("before", "after"));
 }
 
-// The gateway accepts cross-origin requests from the HTTP addresses of the nodes that NodeStatus lists.
-// A restarted node must report all addresses at once, or it would reject a web app that fails over to it.
+// The gateway accepts cross-origin requests from the HTTP addresses of the nodes that NodeStatus lists. A
+// restarted node must list all addresses from its first status on. Otherwise it would reject a web app that
+// was loaded from another node and fails over to the restarted node.
 TEST(Cluster, RestartedNodeReportsAllAddressesInItsFirstStatus) {
   TestCluster cluster(3);
   const auto http_addresses = [&cluster] {

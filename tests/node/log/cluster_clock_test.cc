@@ -1,5 +1,6 @@
-// Tests the timestamps that a leader adds to commands (tests/scenarios.md, J16). Cluster time does not depend
-// on any wall clock, and the other voters' clocks keep a single wrong wall clock out of the timestamps.
+// Tests the timestamps that a leader adds to commands (tests/scenarios.md, J16). A timestamp holds a cluster
+// time and a wall time. The cluster time does not depend on any wall clock. The wall time is the median of
+// the voters' clocks, so that a single wrong clock does not determine it.
 #include "node/log/cluster_clock.h"
 
 #include <gtest/gtest.h>
@@ -34,9 +35,9 @@ TEST(ClusterClock, NeverFallsBehindTimestampOfEarlierLeader) {
   EXPECT_EQ(clock.make_timestamp(at_ms(1000)).cluster_time_ms, 9900);
 }
 
-// The log may reject a command after its timestamp was made. The cluster time that has passed since the last
-// logged timestamp must then still count as not logged, because the next leader continues from the last
-// timestamp in the log.
+// The log may reject a command after its timestamp was made. The next leader continues from the last
+// timestamp in the log, so a change of leader would lose the cluster time that has passed since then.
+// unlogged_cluster_time_ms() reports that amount, and a rejected timestamp must not reduce it.
 TEST(ClusterClock, TimeCountsAsLoggedOnlyOnceTimestampIsInLog) {
   ClusterClock clock({});
   clock.on_became_leader(at_ms(0));
@@ -101,8 +102,9 @@ TEST(ClusterClock, J16OfTwoClocksUsesLowerUnlessFarBehindLog) {
 }
 
 // The voter's clock is correct, but its second heartbeat response is delayed more than its first. Its time
-// therefore appears a few milliseconds earlier than the log's last timestamp. That must not make the leader
-// use its own clock, which is a year ahead.
+// therefore appears a few milliseconds earlier than the log's last timestamp. Of two clocks, the leader uses
+// the later one if the earlier one is far behind the log. A few milliseconds must not count as far, because
+// the leader would then use its own clock, which is a year ahead.
 TEST(ClusterClock, J16LateResponseDoesNotSelectClockOneYearAhead) {
   ClusterClock clock({});
   clock.record_own_wall_time(kToday_ms + kYear_ms, at_ms(0));
@@ -123,8 +125,9 @@ TEST(ClusterClock, FollowerUsesLeadersWallTime) {
       << "a new leader continues from the same time";
 }
 
-// The machine is suspended for a day between its two terms as leader. Its monotonic clock stands still during
-// that time, so the offsets that it recorded in the first term are a day too low.
+// A leader stores each voter's wall clock as an offset from its own monotonic clock. Here the leader's
+// machine is suspended for a day between two terms as leader. Its monotonic clock stands still during that
+// time, so the offsets from the first term are a day too low.
 TEST(ClusterClock, ReelectedLeaderIgnoresClocksReportedInItsEarlierTerm) {
   constexpr std::int64_t kTomorrow_ms = kToday_ms + 24LL * 3600 * 1000;
   ClusterClock clock({});

@@ -387,8 +387,8 @@ int Cluster::any_follower(int leader) {
   base::stop_process("there is a follower");
 }
 
-// Prints, for each node, whether it is running, the end of its log and the files in its data folder. Also
-// prints the first sanitizer report in the log, which may come from an earlier process run.
+// Prints, for each node, whether it is running, the end of its log output and the files in its data folder.
+// Also prints the first sanitizer report in that output, which may come from an earlier process run.
 void Cluster::print_diagnostics() {
   constexpr std::size_t kLines = 30;
   for (const int node : ids()) {

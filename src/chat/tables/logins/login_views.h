@@ -1,5 +1,5 @@
-// The rows and query results that describe how accounts log in. Unlike the tables in this folder, these value
-// types are public.
+// The rows and query results that describe how accounts log in. The table classes in this folder are private
+// to src/chat, but other layers may use these value types.
 #pragma once
 
 #include <cstdint>
