@@ -66,9 +66,10 @@ void check_majority_without_self(const RestartSituation& situation, std::size_t 
       ++reliable;
     }
   }
-  // The other voters must form a majority without this node. With two voters that is impossible, and writes
-  // pause during the restart. The other voter then only has to be reliable, so that writes resume as soon as
-  // this node is back.
+  // A voter is reliable if find_weakness() finds nothing. Normally the reliable voters must form a majority
+  // without this node. A cluster of two voters is an exception: it has no majority without this node, so
+  // writes always pause during the restart. The check then requires only that the other voter is reliable, so
+  // that writes resume as soon as this node is back.
   const std::size_t needed = std::min(voters / 2 + 1, voters - 1);
   if (reliable < needed) {
     const char* const consequence = voters == 2 ? "the chat might not resume when this node is back"
@@ -77,8 +78,8 @@ void check_majority_without_self(const RestartSituation& situation, std::size_t 
   }
 }
 
-// Adds an obstacle for each node that is joining. Its promotion changes the size of the majority, possibly
-// while this node is down.
+// Adds an obstacle for each node that is joining. Promoting a joining node changes the size of the majority,
+// and that could happen while the restarting node is down.
 void check_joining_nodes(const RestartSituation& situation, std::size_t voters, Obstacles& obstacles) {
   const auto is_running_learner = [](const NodeObservation& node) {
     return !node.is_voter && responds(node);
@@ -107,9 +108,10 @@ void check_catch_up(const RestartSituation& situation, Obstacles& obstacles) {
 // Adds an obstacle if every ready peer is missing chunks, because some files may then exist only on this
 // node. If no peer is ready, this check adds nothing.
 //
-// Chunks that are lost on every node must not block a restart, because waiting would not bring them back. So
-// a peer counts as having all chunks if it is missing no more than this node, unless its disk for files is
-// full.
+// Chunks that are lost on every node must not block a restart, because waiting would not bring them back. The
+// chunks that this node is missing may be such lost chunks. A peer therefore counts as having all chunks if
+// it is missing no more chunks than this node. This allowance does not apply to a peer whose disk for files
+// is full, because that peer may be missing chunks for lack of space.
 void check_file_copies(const RestartSituation& situation, const NodeObservation& self, Obstacles& obstacles) {
   const double own_missing = self.report ? self.report->missing_chunks : 0;
   bool has_ready_peer = false;
@@ -145,8 +147,8 @@ RestartVerdict check_restart(const RestartSituation& situation) {
     check_majority_without_self(situation, voters, verdict.obstacles);
     check_joining_nodes(situation, voters, verdict.obstacles);
   }
-  // This applies to a learner too. It may be about to become a voter, or may be a voter whose demotion is not
-  // committed yet.
+  // A membership change is an obstacle even if this node is listed as a learner. The change may be about to
+  // promote this node. Or the change may be this node's demotion, which is not committed yet.
   if (situation.is_changing_membership) {
     verdict.obstacles.emplace_back("a change of membership is in progress");
   }

@@ -6,10 +6,10 @@
 // which all streams share.
 //
 // DeliveryTracker finds missing deliveries and measures the delivery latency. It identifies a message by its
-// log position, and calls the arrival of one message at one stream an event. The checkers ensure that a
-// stream reports a message at most once, and only if the message belongs to the stream's account. To know
-// whether all expected streams have received a message, the tracker therefore only needs to count the
-// message's events, and does not record which streams they came from.
+// log position. An *event* is the arrival of one message at one stream. The checkers ensure that a stream
+// reports a message at most once, and only if the message belongs to the stream's account. To know whether
+// all expected streams have received a message, the tracker therefore only needs to count the message's
+// events, and does not record which streams they came from.
 //
 // An event can arrive before the sender has received the acknowledgement, which contains the position. The
 // tracker forgets a message once the send has been acknowledged and all expected events have arrived.

@@ -47,7 +47,8 @@ class IntegrationsApi {
   virtual void record_post(chat::HookId hook, DeliveryAttempt attempt) = 0;
 
   // Checks a URL that a user has entered: its syntax, that it uses HTTPS, and the address rules if its host
-  // is an IP address. Makes no DNS lookup. The error is a message for people that does not quote the path.
+  // is an IP address. Makes no DNS lookup. The error is a human-readable message, and never contains the
+  // URL's path.
   [[nodiscard]] virtual std::expected<void, std::string> check_url(const std::string& url) const = 0;
 };
 

@@ -54,8 +54,9 @@ class LogIndex {
   [[nodiscard]] const std::vector<raft::TermRun>& terms() const { return terms_; }
   [[nodiscard]] raft::Index last() const { return last_; }
   [[nodiscard]] raft::Term last_term() const { return last_term_; }
-  // Returns the term of an entry or of the compaction point. Returns nullopt for any other index, or if the
-  // entry was in a segment that was deleted before recovery.
+  // Returns the term at `index`, or nullopt if `index` is before the compaction point or after the last
+  // entry. The result can also be nullopt if the entry's segment was deleted before recovery, so that
+  // recovery never read the entry.
   [[nodiscard]] std::optional<raft::Term> term_at(raft::Index index) const;
   [[nodiscard]] SegmentStart segment_start() const;
 
@@ -67,9 +68,9 @@ class LogIndex {
   // Returns the last uncompacted entry that is in a segment with a number below `segment`, or none if there
   // is no such entry.
   [[nodiscard]] raft::Index last_before(std::uint64_t segment) const;
-  // Returns the extent that contains the entry `first`, followed by further extents until these further
-  // extents reach `max_size_bytes` in total. Returns nothing if `first` is compacted or beyond the end of the
-  // log.
+  // Returns the extent that contains the entry `first`, and the extents that follow it. Stops adding extents
+  // once their total size, not counting the first extent, has reached `max_size_bytes`. Returns nothing if
+  // `first` is compacted or beyond the end of the log.
   [[nodiscard]] std::vector<Extent> locate(raft::Index first, std::size_t max_size_bytes) const;
 
  private:

@@ -69,8 +69,9 @@ struct BatchView {
   std::vector<RecordView> records;  // Never empty.
 };
 
-// Parses the record at `offset_bytes` in `bytes`. Returns nullopt if no intact record is there.
-// `buffer_offset_bytes` is the offset of `bytes` within the segment, which the checksums depend on.
+// Parses the record that starts at `offset_bytes` in the buffer `bytes`. Returns nullopt if no intact record
+// is there. `buffer_offset_bytes` is the offset of that buffer within the segment. It is needed because a
+// record's checksums depend on the record's offset in the segment.
 [[nodiscard]] std::optional<RecordView> read_record(std::string_view bytes, std::uint64_t offset_bytes,
                                                     std::uint64_t salt,
                                                     std::uint64_t buffer_offset_bytes = 0);
@@ -81,9 +82,9 @@ struct BatchView {
                                                   std::uint64_t salt,
                                                   std::optional<std::uint64_t> expected_number);
 
-// Whether there is an intact record header with a batch number of at least `smallest_number` at or after
-// `offset_bytes`. Recovery uses this to tell damage from a torn tail: a batch with a successor had been
-// synced, so it cannot be torn.
+// Searches the segment from `offset_bytes` on, and returns true if it finds an intact record header whose
+// batch number is at least `smallest_number`. Recovery uses this to tell damage from a torn tail. Each batch
+// is synced before the next one is written, so a batch that has a successor cannot be torn.
 [[nodiscard]] bool has_record_from_batch(std::string_view segment, std::uint64_t offset_bytes,
                                          std::uint64_t salt, std::uint64_t smallest_number);
 
@@ -134,9 +135,9 @@ class BatchBuilder {
 
   [[nodiscard]] bool empty() const { return bytes_.empty(); }
   [[nodiscard]] std::size_t size_bytes() const { return bytes_.size(); }
-  // Completes the records as batch `number`, and returns the bytes to write at `offset_bytes` of a segment.
-  // `salt` is the value from that segment's header, on which the checksums depend. The batch must not be
-  // empty.
+  // Fills in the batch number `number` and the checksums of all records. Returns the bytes to write at
+  // `offset_bytes` of a segment. `salt` comes from that segment's header, and is an input to the checksums.
+  // The batch must not be empty.
   [[nodiscard]] std::string_view finish(std::uint64_t salt, std::uint64_t offset_bytes, std::uint64_t number);
 
  private:

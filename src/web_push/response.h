@@ -19,7 +19,7 @@ enum class PushOutcome : std::uint8_t {
   // Send the push once more with SizeLimit::reduced. If it already had that limit, treat it as rejected.
   too_large,
   // The push service is overloaded, failing or unreachable. Retry with a backoff. If no response arrived, the
-  // push may have been accepted, so a retry can repeat it.
+  // push may have been accepted, so a retry may deliver the push twice.
   retry_later,
 };
 

@@ -122,8 +122,9 @@ TEST(Options, RejectsClientOrHttpPortInTheClusterList) {
               HasSubstr("(--client)"));
   EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:8080,2=127.0.0.1:8081"}), HasSubstr("(--http)"));
   EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:7700"}), HasSubstr("(--client)"));
-  // With port forwarding, peers may reach this node at an external port whose number equals its local client
-  // port. The list is therefore accepted if --advertise-peer names another address.
+  // The client port in this node's --cluster entry is not always a mistake: with port forwarding, an external
+  // port with that number may lead to the peer port. The entry is accepted if --advertise-peer names a
+  // different address than the entry does, because peers then dial both addresses.
   EXPECT_TRUE(
       parse_options({"--cluster", two, "--peer", "127.0.0.1:7701", "--advertise-peer", "10.0.0.1:7701"}));
 }

@@ -116,8 +116,9 @@ TEST_F(DemoSuite, FullAutoScriptLosesAndDuplicatesNothing) {
   }
   EXPECT_THAT(running_nodes(), IsEmpty());
 
-  // Run again on the same folder. The accounts already exist, and only the new messages are counted. Each run
-  // numbers its messages from 0, so a message of the first run would otherwise be reported as a duplicate.
+  // Run again on the same folder. The accounts already exist. The demo must count only the messages of the
+  // second run. Each run numbers its messages from 0, so if the demo also counted those of the first run, it
+  // would report duplicates.
   const auto again =
       cli_.run({"--json", "demo", "--auto", "--script", "l", "--pause", "0.3", "--data", folder()});
   EXPECT_EQ(again.exit_code, 0) << again.out << again.err;
@@ -210,8 +211,9 @@ TEST_F(DemoSuite, NodeThatCrashesWhileCutOffIsConnectedAfterItsRestart) {
 TEST_F(DemoSuite, ReportsLostMajorityAndStillCountsMessagesAfterCtrlC) {
   const Tmux terminal(interactive_command() + "; read -p 'echo? ' word; echo \"[$word]\"", 90, 30);
   ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
-  // Kill four nodes rather than three. If the kills are slow, the first two nodes are demoted meanwhile, and
-  // a third kill would leave a majority.
+  // Kill four nodes rather than three. If the kills are slow, the first two nodes are demoted meanwhile, so
+  // that only three voters remain. After a third kill, two of those three would still run and form a
+  // majority.
   for (const char* const node : {"1", "2", "3", "4"}) {
     terminal.press(node);
     ASSERT_TRUE(terminal.wait_for(fmt::format("node {}: k kills it", node))) << terminal.screen();

@@ -35,8 +35,8 @@ struct RenameAccount {
   }
 };
 
-// Deletes a person's account and replaces its name. Tasks erase further personal data, and the person's
-// messages if `erases_messages` is set.
+// Deletes a person's account and renames it to "erased-ID", where ID is the account's id. Tasks then erase
+// further personal data. They also erase the person's messages if `erases_messages` is set.
 struct EraseAccount {
   static constexpr std::uint32_t kNumber = 79;
   static constexpr StateFormat kSinceFormat = StateFormat::ninth;

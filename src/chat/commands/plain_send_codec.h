@@ -1,7 +1,7 @@
 // Encodes and decodes a plain send, which is a SendMessage without files and mentions, directly in protobuf's
-// wire format. This is the usual form of a send, and every node decodes each send. The general codec
-// (chat/commands/command_codec.cc) gives the same results, but allocates memory for each nested message and
-// each string. Private to src/chat. Thread-safe.
+// wire format. This shortcut exists for speed: most sends are plain, and every node decodes each send. The
+// general codec (chat/commands/command_codec.cc) gives the same results, but allocates memory for each nested
+// message and each string. Private to src/chat. Thread-safe.
 #pragma once
 
 #include <optional>

@@ -20,8 +20,8 @@ struct MessageSent {
   Message message;  // Includes the request id, which must be shown only to the author.
   bool operator==(const MessageSent&) const = default;
 };
-// Messages were marked as read. The reader's event lists all of them. Each sender's event lists only the
-// messages of that sender.
+// Messages were marked as read. The account that read them receives an event that lists all of them. Each
+// account that sent some of them receives an event that lists only its own messages.
 struct MessagesRead {
   std::vector<MessageId> message_ids;
   std::string reader_name;

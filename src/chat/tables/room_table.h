@@ -36,8 +36,9 @@ class RoomTable {
   // Whether the room's key (its normalized name) is cleared, so that no lookup by name finds the room. That
   // happens when a room is deleted, and when the last member leaves a private room or a group.
   [[nodiscard]] bool is_abandoned(RoomId room);
-  // Returns the key under which a group is stored. The key starts with a tab, which no room name can contain,
-  // so a name conflict with a room cannot reveal that the group exists. Several groups may have the same key.
+  // Returns the key under which a group is stored. The key starts with a tab, which no room name can contain.
+  // A room's name therefore never conflicts with a group's key. Such a conflict would reveal to the room's
+  // creator that the group exists. Several groups may have the same key.
   [[nodiscard]] static std::string group_key(const std::string& name_key) { return "\t" + name_key; }
   // Returns the newest of the member's groups whose normalized name is `key`, or none.
   [[nodiscard]] RoomId find_group_by_key(const std::string& key, AccountId member);

@@ -210,13 +210,13 @@ bool is_in_conversation(Store& store, AccountId account, ConversationId conversa
   return pair ? pair->has(account) : store.rooms.find_membership(conversation, account).has_value();
 }
 
-// Returns the lanes that a list must read: `lanes` themselves, their counterparts for thread-only replies, or
-// both, as `replies` selects.
+// Returns the lanes that a query must read to list messages: `lanes` themselves, their counterparts for
+// thread-only replies, or both, as `replies` selects.
 //
-// Each returned lane costs the caller an index lookup, so the counterparts could double the cost of a list.
-// But they have the highest lane numbers, and are empty in most conversations. One lookup therefore finds the
-// conversation's highest non-empty lane, and all lanes above it are left out. That usually removes other
-// empty lanes as well.
+// Each returned lane costs the caller an index lookup, so the counterparts could double the cost of the
+// query. But the counterparts have the highest lane numbers, and are empty in most conversations. One lookup
+// therefore finds the conversation's highest non-empty lane, and all lanes above it are left out. That
+// usually removes other empty lanes as well.
 std::vector<Lane> select_lanes(Store& store, ConversationId conversation, std::vector<Lane> lanes,
                                ThreadReplies replies) {
   if (replies == ThreadReplies::hidden) {

@@ -79,8 +79,8 @@ ExitCode list_members(RpcHelper& rpc, const RoomArgs& args) {
 }
 
 // Looks up the room by its name, sends `request` for that room, and prints `success_text` and the room's
-// name. A request to leave needs --force if the user is the last member of a private room that is not a
-// group.
+// name. If the user is the last member of a private room that is not a group, leaving requires --force,
+// because nobody could read the room afterwards.
 template <class Response>
 ExitCode write_in_room(RpcHelper& rpc, const RoomArgs& args, auto request, const std::string& success_text) {
   const auto room = rpc.find_room(*args.room);

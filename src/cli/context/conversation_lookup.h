@@ -27,8 +27,9 @@ namespace parley::cli {
 [[nodiscard]] base::Result<v1::Room> find_group(CliContext& context, std::string_view name,
                                                 bool stale = false);
 
-// Returns the id of the room, group or direct conversation. A direct conversation is found through its
-// messages, so the lookup fails if the user has no messages with that account.
+// Returns the id of the room, group or direct conversation that `name` refers to. A direct conversation is
+// found through its messages. So if `name` is an account's name, the lookup fails unless the user has
+// messages with that account.
 [[nodiscard]] base::Result<std::uint64_t> find_conversation_id(CliContext& context, const std::string& name);
 
 // Returns the name that the user would type for `room`: the other members, as in "bob,cy", for a group, and

@@ -23,8 +23,8 @@ namespace parley::cli {
 namespace {
 
 // Reads a line from standard input one byte at a time, so that the input after it stays available to later
-// readers. Of an overlong line, reads only enough to show that it is too long. Returns nullopt if there is no
-// line.
+// readers. If the line is too long for a password, stops reading as soon as that is certain. Returns nullopt
+// if there is no line.
 std::optional<std::string> read_stdin_line() {
   // The extra byte is for a CR.
   constexpr std::size_t kMaxLineBytes = base::kByteOrderMark.size() + base::kMaxPasswordBytes + 1;
@@ -116,8 +116,9 @@ bool read_available(int terminal, std::string& line) {
 }
 
 // Shows the prompt and reads one line without echo. Returns nullopt if the input ends or a terminating signal
-// arrives first. Such a signal only aborts the prompt, so that echo is always restored. After Ctrl-Z the
-// shell turns echo on, so the prompt turns it off again and starts over.
+// arrives first. Such a signal aborts the prompt instead of killing the process, so that echo is always
+// restored. While the process is suspended by Ctrl-Z, echo is on. When the process continues, this function
+// turns echo off again and repeats the prompt.
 std::optional<std::string> prompt_without_echo(int terminal, const std::string& prompt) {
   const SignalFd signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP, SIGCONT});
   const EchoGuard echo_guard(terminal);

@@ -118,8 +118,8 @@ void LineEditor::line_handler(char* line) {
   LineEditor& editor = *current_editor();
   std::optional<std::string> text;
   if (line != nullptr) {
-    // If on_enter() has not captured the line, another key submitted it, and readline has then moved the
-    // cursor down one row.
+    // If on_enter() has not captured the line, a key other than Enter submitted the line. In that case
+    // readline has already moved the cursor down one row.
     if (!editor.captured_line_) {
       ++editor.rows_above_;
       editor.capture_line(line);
@@ -203,8 +203,9 @@ void LineEditor::erase() {
   std::fputs(out.c_str(), stdout);
 }
 
-// Draws the input line. The cursor is positioned by printing the text before it a second time, so its column
-// is right even if the terminal computes character widths differently.
+// Draws the input line. To position the cursor, this function then returns to the start and reprints the text
+// that precedes the cursor. The cursor thus ends up in the right column even if the terminal and this editor
+// disagree about character widths.
 void LineEditor::draw() {
   erase();
   const ScreenSize screen = screen_size();

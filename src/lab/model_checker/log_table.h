@@ -1,5 +1,5 @@
-// LogTable numbers whole Raft logs. Equal logs have equal ids, so comparing two logs, or their prefixes,
-// compares two integers. Not thread-safe.
+// LogTable assigns an integer id to each distinct Raft log. Equal logs have equal ids, so two logs, or their
+// prefixes, can be compared by their ids alone. Not thread-safe.
 #pragma once
 
 #include <cstddef>

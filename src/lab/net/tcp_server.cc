@@ -91,8 +91,9 @@ std::expected<void, std::string> run_tcp_server(const Protocol& protocol, const 
   if (auto listening = listener.listen(settings.listen); !listening) {
     return listening;
   }
-  // Store the cluster's addresses only after listening has succeeded, so that the user can still choose
-  // another address for this server if listening fails.
+  // Store the cluster's addresses only after listening has succeeded. The stored list includes this server's
+  // own address, and later starts must use the same one. If listening fails, nothing is stored, so the user
+  // can still choose another address.
   if (settings.join) {
     if (auto stored = folder->store_joined_servers(*servers); !stored) {
       return stored;

@@ -130,8 +130,8 @@ std::string describe_completion(const Completion& completion) {
 }
 
 // Returns sentences that say which messages the servers store or discard, and which responses the users
-// receive. The sentences are in the order of the events.
-// If several servers make the same change, one sentence names them all, at the position of the first change.
+// receive. The sentences are in the order of the events. If several servers make the same change, one
+// sentence names them all, and takes the place of the first of those events.
 Sentences describe_effects(std::span<const Event> events) {
   Sentences sentences;
   struct SharedSentence {

@@ -1,5 +1,5 @@
-// Converts the messages of raft::Core to and from the lab's messages. Message::type is the name of the body's
-// struct in raft/message.h.
+// Converts the messages of raft::Core to and from the lab's messages. The `type` of a lab message is the name
+// of the struct that forms the Raft message's body, such as "AppendRequest" (see raft/message.h).
 #pragma once
 
 #include "lab/protocol/protocol.h"
@@ -15,10 +15,11 @@ namespace parley::lab::raft_adapter {
 
 [[nodiscard]] Message encode_peer_message(const raft::Message& message);
 
-// Converts a lab message to a Raft message. Throws MalformedInput if the message is malformed, does not come
-// from another member, or contradicts the leader or the committed entries that `receiver` knows. The core
-// ends the process when a message contradicts Raft's invariants, and a stray message on a TCP port must not
-// have that effect.
+// Converts a lab message to a Raft message. Throws MalformedInput if the message is malformed, or does not
+// come from another member. Also throws if the message contradicts what `receiver` knows: a second server
+// claims to lead the current term, or an entry differs from a committed entry. These checks are needed
+// because the core ends the process when a message contradicts Raft's invariants, and a stray message on a
+// TCP port must not have that effect.
 [[nodiscard]] raft::Message decode_peer_message(const Message& message, const raft::Core& receiver);
 
 }  // namespace parley::lab::raft_adapter

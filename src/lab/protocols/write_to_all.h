@@ -61,8 +61,8 @@ struct Starting {
 };
 PARLEY_LAB_JSON(Starting, max_message_id)
 
-// A server that receives a TransferState sends this message to the other replicas, so that they add the
-// requesting server to their replica lists. The reply is the receiver's own ReplicaInfo.
+// When server A receives a TransferState from server B, A sends this message to the other replicas. Each of
+// them adds B to its replica list, and replies with its own ReplicaInfo.
 struct AddReplica {
   ReplicaInfo replica;
 };

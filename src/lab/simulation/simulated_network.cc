@@ -8,8 +8,8 @@ namespace parley::lab {
 
 struct SimulatedNetwork::Call {
   Node caller;
-  // How often the caller had crashed when the call began. If the caller crashes before the reply arrives, the
-  // reply is dropped.
+  // How often the caller had crashed when the call began. If the caller's crash count differs when the reply
+  // arrives, the caller has crashed during the call, and the reply is dropped.
   std::uint32_t caller_crashes = 0;
   bool is_periodic = false;
   ReplyHandler on_reply;  // Empty once the call has finished.

@@ -55,8 +55,8 @@ class PeerDirectory {
   // this node. The leader takes no part, because a node that reaches it learns all addresses from the log.
   void relay_addresses(const LogStatus& status, SteadyTime now);
 
-  // Returns the configuration that was last passed to PeerAdmission, which checks Hellos against it. It can
-  // lag behind the log's configuration by one tick.
+  // Returns the configuration against which PeerAdmission currently checks Hellos. This configuration can lag
+  // behind the log's configuration by one tick.
   [[nodiscard]] const raft::Configuration& members() const { return members_; }
   [[nodiscard]] const AddressBook& addresses() const { return addresses_; }
   // Returns the peers whose link is up.

@@ -62,8 +62,9 @@ struct PeerIdentity {
 };
 
 // A Raft message with extra information attached. A heartbeat response carries the follower's wall clock and
-// free-space level. A heartbeat request carries the leader's median of the wall clocks (see ClusterClock) and
-// the free-space level of the majority (see DiskQuota).
+// free-space level. A heartbeat request carries two values that the leader computes: the median of the
+// voters' wall clocks (see ClusterClock), and the free-space level that a majority of the voters reaches (see
+// DiskQuota).
 struct RaftMessage {
   raft::Message message;
   std::int64_t wall_unix_ms = 0;  // Zero except in heartbeats and their responses.
@@ -75,8 +76,8 @@ struct RaftMessage {
   bool operator==(const RaftMessage&) const = default;
 };
 
-// Carries log entry 1. A node that has the entry sends it to the nodes that are named in it and do not have
-// it yet (rule 1).
+// Carries log entry 1. That entry names the cluster's first nodes. A node that has the entry sends this
+// message to each named node that still lacks the entry (rule 1).
 struct BootstrapOffer {
   raft::BootstrapRecord record;
   bool operator==(const BootstrapOffer&) const = default;
@@ -85,8 +86,9 @@ struct BootstrapOffer {
 // A write that a follower forwards to the leader. After a change of leader, the follower sends the same
 // command bytes again (rule 6).
 struct ForwardWrite {
-  // Matches the reply to the request, and is unique within the sender's process run. Resending to the same
-  // leader after a timeout keeps the id. Any other retry of the write gets a new id.
+  // The reply repeats this id, so that the sender can tell which request it answers. The id is unique within
+  // the sender's process run. Resending to the same leader after a timeout keeps the id. Any other retry of
+  // the write gets a new id.
   std::uint64_t forward_id = 0;
   // The time that is left for the write. The leader ignores it, because the follower enforces the deadline.
   std::uint32_t deadline_ms = 0;
@@ -132,7 +134,7 @@ struct CallReply {
 struct SnapshotRequest {
   std::uint64_t snapshot_id = 0;  // The snapshot that is being received, or zero if there is none yet.
   raft::Index min_index;          // The snapshot must include all entries up to this index.
-  // The start of the requested piece. If the complete snapshot turns out to be unusable, the receiver asks
+  // The start of the requested piece. If the complete snapshot turns out to be unusable, the requester asks
   // for a new snapshot by setting this offset to the old snapshot's size.
   std::uint64_t offset_bytes = 0;
   bool operator==(const SnapshotRequest&) const = default;
@@ -163,8 +165,8 @@ struct JoinRequest {
 //
 // 1. A node was removed while it was offline. The leader sends `commit_query`, and the node answers with its
 //    last committed entry in a `commit_report`. The leader replies `removed` only if its own log has that
-//    entry or is compacted beyond it. Otherwise the leader may have been restored from a copy that was made
-//    before the node joined, in which case the node was never removed.
+//    entry or is compacted beyond it. A leader that lacks the entry may have been restored from a copy that
+//    was made before the node joined, in which case the node was never removed.
 //
 // 2. A node was about to join when the leader failed, so no committed configuration includes it. The node
 //    answers the query with `never_a_member`, and the leader adds it again, unless the leader knows that the
@@ -172,7 +174,8 @@ struct JoinRequest {
 //
 // 3. A member's log has lost entries that the member had acknowledged. The member sends `log_rolled_back`
 //    repeatedly. The leader demotes the member to a learner. Once that change is committed, a majority of the
-//    remaining voters has all earlier entries, and the leader replies `wipe_and_rejoin` (rule 14).
+//    remaining voters has all earlier entries. The member's log is then no longer needed, so the leader
+//    replies `wipe_and_rejoin` (rule 14).
 struct RemovalMessage {
   enum class Kind : std::uint8_t {
     commit_query = 1,
@@ -191,7 +194,8 @@ struct RemovalMessage {
 };
 
 // Shares what the sender knows about other members. A node sends `durable_positions` (rule 14) on each new
-// link. Followers also send each other `addresses` periodically, which shows that they are alive.
+// link. Followers also send each other `addresses` periodically, and the receiver takes that message as a
+// sign that the sender is alive.
 struct PeerGossip {
   std::vector<raft::DurablePosition> durable_positions;
   std::vector<ListedNode> addresses{};  // The members that the sender is connected to.

@@ -71,8 +71,8 @@ void ReadBarrierRequester::on_status(const LogStatus& status, SteadyTime now) {
   if (has_leader_ && !status.leader) {
     leaderless_since_ = now;
   }
-  // There is a leader again, so make the next tick request a read barrier from it, even if no read is
-  // waiting.
+  // When there is a leader again, make a probe due at once. The next tick then requests a read barrier even
+  // if no read is waiting, which updates the reported age of stale reads.
   if (!has_leader_ && status.leader) {
     last_requested_at_ = now - limits_.probe_interval;
   }

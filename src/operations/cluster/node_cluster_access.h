@@ -21,8 +21,8 @@ class NodeClusterAccess final : public ClusterAccess {
 
   // Starts to answer requests from nodes. Call it once all handlers are set.
   void start();
-  // Fails all blocked and later calls, and waits for the running handlers. Call it before destroying anything
-  // that a handler uses.
+  // Makes the blocking methods of this class fail, including calls that are already waiting. Then waits for
+  // the running handlers to return. Call this before destroying anything that a handler uses.
   void stop();
 
   [[nodiscard]] node::NodeStatus status() const override;

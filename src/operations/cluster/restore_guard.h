@@ -4,13 +4,14 @@
 //
 // `parleyd --restore` and `parleyd --recover-alone` both make a new cluster from an existing state. They mark
 // it as a rehearsal by writing the record chat::kRehearsalRecord into that state before the first start,
-// whatever the backup contained. No other cluster has that mark. The cluster stays a rehearsal until
-// `parley cluster confirm-restore` is run.
+// whether or not the state had that record already. No other cluster has that mark. The cluster stays a
+// rehearsal until `parley cluster confirm-restore` is run.
 //
 // `--recover-alone` creates a rehearsal too, because it cannot verify that the other members are gone: the
-// operator may have copied a data folder for a trial, or the majority may only be cut off. If a real cluster
-// is treated as a rehearsal, the operator only has to run one command, which `parley cluster doctor` names.
-// If a copy prunes the backups of a running cluster, that cannot be undone.
+// operator may have copied a data folder for a trial, or the majority may only be cut off. In doubt, a
+// rehearsal is the safer choice. If a real cluster is treated as a rehearsal, the operator only has to run
+// one command, which `parley cluster doctor` names. If a trial copy were treated as the real cluster, it
+// could prune the backups of the running cluster, and that cannot be undone.
 //
 // Thread-safe. The methods block like those of ClusterAccess.
 #pragma once

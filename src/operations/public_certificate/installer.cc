@@ -57,8 +57,9 @@ void Installer::store_copy(const StoredCertificate& certificate) const {
   }
 }
 
-// Installs the answers for both HTTP-01 and TLS-ALPN-01, whichever type the order uses. That is harmless,
-// because the answers contain no secret and the ACME server asks for only one of them.
+// Installs the answers for both HTTP-01 and TLS-ALPN-01, although the order uses only one of these challenge
+// types. The extra answer is harmless, because the answers contain no secret and the ACME server asks for
+// only one of them.
 void Installer::install_challenge(const StoredOrder& order, std::int64_t now_unix_s) {
   certificate_manager_.set_http_challenge(order.token, order.key_authorization);
   if (order.key_authorization.empty()) {

@@ -1,10 +1,12 @@
-// The steps that obtain a certificate. The task saves the State after each step that changes it.
+// The steps that obtain a certificate. They record their progress in the State (see state.h), which
+// PublicCertificateTask saves after each step that changes it.
 //
 // Two rules ensure that a renewal yields only one certificate, even if two nodes act at once:
-// - An order is finalized only after its URL and the certificate's key are stored in the State, and the
+// - An order is finalized only after its URL and the certificate's key are stored in the State, and the ACME
 //   server finalizes an order only once.
-// - Once that key is stored, an unreachable server or an internal error of the server never causes the order
-//   to be abandoned.
+// - Once that key is stored, the order is never abandoned just because the server is unreachable or reports
+//   an internal error. The server may already have issued the certificate, so a new order could yield a
+//   second one.
 #pragma once
 
 #include "operations/public_certificate/step_context.h"

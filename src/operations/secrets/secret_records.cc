@@ -13,7 +13,8 @@ namespace parley::operations {
 namespace {
 
 // A sealed value is this format byte, a random nonce, and the XChaCha20-Poly1305 ciphertext. The record's
-// name is the additional data.
+// name is passed to the cipher as additional authenticated data, so a value cannot be decrypted under another
+// record's name.
 constexpr char kSealFormat = 1;
 constexpr std::size_t kSealNonceBytes = crypto_aead_xchacha20poly1305_ietf_NPUBBYTES;
 constexpr std::size_t kSealHeaderBytes = 1 + kSealNonceBytes;

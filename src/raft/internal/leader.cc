@@ -54,9 +54,9 @@ bool has_uncommitted_change(const CoreState& state) {
   return state.membership.current_index(state.log.compaction().index) > state.commit;
 }
 
-// Sends the commit index now, even if the caller allowed commit notices to be deferred. It is used just
-// before the leader drops removed peers or steps down, after which no later message could carry the commit
-// index to those peers.
+// Sends the commit index now, even if the Core's owner has allowed that to be deferred (see
+// Core::commit_news_may_wait()). This function is used just before the leader drops removed peers or steps
+// down, after which no later message could carry the commit index to those peers.
 void replicate_with_commit_notice(CoreState& state) {
   const bool may_wait = std::exchange(state.may_defer_commit_notice, false);
   replicate(state);
@@ -72,8 +72,9 @@ void step_down_after_removal(CoreState& state, const Leader& leader) {
   become_follower(state, state.term(), std::nullopt);
 }
 
-// Once the newest configuration is committed, drops the removed peers. Then leaves a joint configuration that
-// ends by itself, or steps down if the configuration is not joint and this node is no longer a voter.
+// Once the newest configuration is committed, drops the removed peers. Then, if the configuration is joint
+// and has `leaves_joint_by_itself` set, appends the configuration that ends the joint phase. If the
+// configuration is not joint and this node is no longer a voter, steps down.
 void after_commit(CoreState& state, Leader& leader) {
   if (has_uncommitted_change(state)) return;
   if (std::ranges::any_of(leader.peers, &Progress::leaving)) {

@@ -3,10 +3,11 @@
 // MembershipPolicy hands leadership over. A lack of free space is handled by MembershipPolicy alone.
 //
 // A disk is stalled while an unfinished log write is older than half an election timeout. A stall makes a
-// follower ineligible at once. It makes a leader ineligible only if the other disks are doing better (see
-// DiskLatencyComparison) or if its disk completes no write for 16 election timeouts.
+// follower ineligible at once. It makes a leader ineligible only if the followers' disks are doing better
+// (see DiskLatencyComparison) or if its disk completes no write for 16 election timeouts.
 //
-// Core works without this class. The Core's owner may create one beside it. Used only on the core thread.
+// This class is optional: Core works without it, and the code that owns the Core decides whether to create
+// it. Used only on the core thread.
 #pragma once
 
 #include <cstdint>
@@ -42,8 +43,9 @@ class LeaderEligibility {
   [[nodiscard]] std::string_view trouble() const;
 
  private:
-  // A batch's age is measured in ticks, not in clock time. A late tick counts only once, so a process that
-  // was paused or starved does not mistake the pause for a stalled disk (docs/protocol.md, rule 11).
+  // A batch's age is measured in ticks, not in clock time. A process that was paused or starved does not make
+  // up for the ticks that it missed, so the whole pause counts as one tick. The process therefore does not
+  // mistake the pause for a stalled disk (docs/protocol.md, rule 11).
   struct Batch {
     std::uint64_t number = 0;
     std::uint64_t submitted_tick = 0;

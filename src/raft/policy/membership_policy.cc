@@ -41,7 +41,8 @@ const PeerStatus* find_peer(const Status& status, const Member& member) {
 }
 
 // Returns true if the member has responded recently and is caught up. The leader itself is not in
-// status.peers. It always counts as healthy here, because LeaderEligibility makes an unhealthy leader resign.
+// status.peers. The leader always counts as healthy here, because an unhealthy leader gives up leadership
+// anyway (see LeaderEligibility).
 bool is_healthy(const Status& status, const Member& member) {
   const PeerStatus* peer = find_peer(status, member);
   return peer == nullptr ? status.leader == member : peer->recently_active && peer->is_caught_up;
@@ -173,10 +174,11 @@ void MembershipPolicy::track_leader(const Core& core) {
 
 void MembershipPolicy::observe_peers(const Status& status, const Candidacies& candidacies) {
   std::erase_if(peer_health_, [&](const auto& health) { return find_peer(status, health.first) == nullptr; });
-  // Only members that are added after this leader's first observation count as new, and must wait for
-  // `settled_ticks` before promotion. The learners that the leader inherits count as former voters. The
-  // configuration does not say which of them have voted before, and promoting a new member early costs less
-  // than promoting a former voter late.
+  // A new member must wait for `settled_ticks` before promotion, but a former voter need not wait. A member
+  // counts as new only if it was added after this leader first called this function. All learners that the
+  // leader inherits therefore count as former voters, although some may never have voted. The configuration
+  // does not distinguish the two kinds, and promoting a new member early costs less than promoting a former
+  // voter late.
   const bool is_new = std::exchange(tenure_->has_observed_peers, true);
   for (const PeerStatus& peer : status.peers) {
     // A new peer counts as just heard from, so it gets the full `lives_ticks` before it can be replaced.
@@ -261,9 +263,9 @@ MembershipPolicy::NodeHistory MembershipPolicy::history_of(NodeId id) const {
 
 // Returns true if the learner is ready to become a voter:
 //   - A new member must have been healthy and eligible to lead for `settled_ticks`.
-//   - A former voter need not wait, because the cluster tolerates fewer failures until it votes again. A node
-//     that keeps failing and returning still causes few membership changes, because each demotion requires
-//     `gone_ticks` of inactivity.
+//   - A former voter need not wait, because the cluster tolerates fewer failures until that node is a voter
+//     again. Even without a wait, a node that keeps failing and returning cannot cause frequent membership
+//     changes, because each demotion requires `gone_ticks` of inactivity.
 bool MembershipPolicy::may_promote(const Status& status, const Member& learner) const {
   const auto health = peer_health_.find(learner);
   const PeerStatus* peer = find_peer(status, learner);
@@ -283,9 +285,10 @@ std::vector<Member> MembershipPolicy::learners_to_promote(const Status& status) 
   return promoted;
 }
 
-// Returns as many inactive voters as can be demoted while leaving an odd number of voters, and at least
-// `min_voters`. An even number tolerates no more failures than the next smaller odd number. `voter_count`
-// includes the learners that the same change promotes.
+// Returns as many inactive voters as can be demoted under two conditions: at least `min_voters` voters must
+// remain, and the number of remaining voters must be odd. An even number would tolerate no more failures than
+// the next smaller odd number. `voter_count` is the number of voters before the demotion, and includes the
+// learners that the same change promotes.
 std::vector<Member> MembershipPolicy::voters_to_demote(const Status& status, std::size_t voter_count) const {
   std::vector<std::pair<std::uint64_t, Member>> inactive;
   for (const auto& [member, ticks] : inactive_ticks_) {
@@ -323,9 +326,9 @@ std::optional<Decision> MembershipPolicy::decide_membership_change(const Status&
 
 // Decides whether this leader should hand over to a better node. A node is "sound" if it has enough free disk
 // space and an intact state (see Candidacy).
-//   - A leader that is not sound hands over to a peer that has reported being sound. Without an explicit
-//     report, unsound nodes would pass leadership around in a circle. If the peer has lost leadership in the
-//     past, it must first stay healthy for a while.
+//   - A leader that is not sound hands over to a peer that has reported being sound. A peer that has reported
+//     nothing does not qualify: it may be unsound too, and unsound nodes would then pass leadership around in
+//     a circle. If the chosen peer has lost leadership in the past, it must first stay healthy for a while.
 //   - A sound leader that an operator chose keeps leading.
 //   - Any other sound leader hands over to a voter with a higher priority that has been healthy for long
 //     enough.

@@ -36,8 +36,8 @@ void convert(const node::TypingNotice& notice, v1::Typing& out);
 void convert(const node::AsOf& as_of, v1::AsOf& out);
 void convert(const base::Error& error, v1::ErrorInfo& out);
 void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse& out);
-// Returns true if convert() gives `viewer` an individual version of `event`. All other viewers get identical
-// responses.
+// Returns true if convert() gives `viewer` an individual version of `event`. All viewers for whom the result
+// is false get identical responses.
 [[nodiscard]] bool has_personal_view(const chat::Event& event, chat::AccountId viewer);
 // Sets every field except `version`.
 void convert(const node::NodeStatus& status, v1::GetStatusResponse& out);

@@ -62,10 +62,11 @@ void OldCopyRestorer::stall_followers(const std::shared_ptr<const Copy>& copy) {
         [this](const auto& same_copy) { restore_during_outage(same_copy); });
 }
 
-// Restores the old copy of a node's data folder at the worst moment. The followers whose disks
-// stall_followers() has stalled lack the newest entries too, and form a majority together with the restored
-// node. All other nodes lose power, so only rollback detection keeps that outdated majority from electing a
-// leader. If the preconditions no longer hold, tries a restore without the outage.
+// Restores the old copy of a node's data folder at the worst moment. The restored node then lacks the newest
+// entries, and so do the followers that stall_followers() chose. Together, these nodes form a majority. All
+// other nodes lose power, so only rollback detection keeps that outdated majority from electing a leader. If
+// this situation cannot be created safely any more, for example because a stalled follower is down, calls
+// restore_without_outage() instead.
 void OldCopyRestorer::restore_during_outage(const std::shared_ptr<const Copy>& copy) {
   SimulatedNode* const leader = cluster_.leader();
   const bool is_rollback_detectable =

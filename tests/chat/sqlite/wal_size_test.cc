@@ -19,8 +19,8 @@ constexpr std::uint64_t kCheckpointThresholdBytes = 1'200'000;
 // The extra 200,000 bytes allow for the transaction that crosses the bound.
 constexpr std::uint64_t kMaxWalBytes = 4 * kCheckpointThresholdBytes + 200'000;
 
-// A VFS that stalls each background checkpoint, as an overloaded disk would. The stall lasts until the WAL
-// has exceeded its bound, or for at most a second.
+// A VFS that stalls each background checkpoint, as an overloaded disk would. The stall lasts until SQLite's
+// WAL exceeds kMaxWalBytes, but at most a second.
 class SlowCheckpointVfs {
  public:
   static constexpr const char* kName = "parley-slow-checkpoint";

@@ -1,9 +1,10 @@
 // DeliveryQueries holds the SQL with which a Reader finds out which pushes and calls to hooks are due
 // (docs/delivery.md). It has no table of its own, and changes no rows.
 //
-// Every query returns no rows before state format 7. Only a Reader may use this class, because the queries do
-// not see the messages that the state machine still has in its insert buffer. Private to chat, and used only
-// on the thread that owns the Store.
+// Every query returns no rows before state format 7. Only a Reader may use this class. The state machine
+// buffers new messages in memory before it inserts them, and these queries would miss the buffered messages.
+// A Reader writes nothing, so it has no buffered messages. Private to chat, and used only on the thread that
+// owns the Store.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // SsoTable holds the settings of the single sign-on provider, and the identity to which each account is
-// linked. An identity consists of an issuer and a subject, so a new provider cannot take over the old
-// provider's accounts.
+// linked. An identity consists of an issuer and a subject. A new provider has a different issuer, so it
+// cannot take over the old provider's accounts.
 //
 // The tables exist from state format 9 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
