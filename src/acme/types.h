@@ -28,8 +28,9 @@ struct Error {
   std::string problem_type;                      // Set if that response was a problem document.
   std::int64_t retry_after_s = 0;                // The wait that the server asked for, if any.
 
-  // Returns true if the ACME server refused the request itself, so that repeating it will not help. An error
-  // page without a problem document may come from a proxy, and so proves nothing.
+  // Returns true if the ACME server refused the request for a lasting reason, so that repeating the request
+  // will not help. An error page without a problem document does not count as a refusal, because the page may
+  // come from a proxy.
   [[nodiscard]] bool is_refusal() const {
     return !problem_type.empty() && http_status >= 400 && http_status < 500 && http_status != 429 &&
            problem_type != "badNonce" && problem_type != "rateLimited";
@@ -53,8 +54,8 @@ struct Account {
   std::string url;  // Empty until the account is registered.
 };
 
-// The status of an order, an authorization or a challenge. `invalid` also stands for expired, revoked and
-// deactivated, because none of them can become valid again.
+// The status of an order, an authorization or a challenge. `invalid` also stands for the ACME statuses
+// "expired", "revoked" and "deactivated", because an object with such a status can never become valid again.
 enum class Status : std::uint8_t { pending, ready, processing, valid, invalid };
 
 struct Order {

@@ -22,15 +22,17 @@ class CatchUp {
 
   // Starts a catch-up. If one is already running, it starts over.
   void begin();
-  // Advances the catch-up. Returns true when the second phase begins. The caller must then ask the peers to
-  // run a scrubber round, so that they fetch any blobs that only this node has. That phase is skipped if no
-  // blob belongs on the nodes' disks.
+  // Advances the catch-up. Returns true when phase 2 begins (see the top of this file). The caller must then
+  // ask the peers to run a scrubber round, so that they fetch any blobs that only this node has. Phase 2 is
+  // skipped if no blob belongs on the nodes' disks.
   [[nodiscard]] bool step();
   void on_peers_answered();
 
   [[nodiscard]] bool is_behind() const;
-  // If is_behind() is true, makes it stay true until `round` has finished, and returns true. This node then
-  // cannot report ready before the round ends, so the peer that requested the round need not wait for it.
+  // If is_behind() is true, makes it stay true until `round` has finished, and returns true. `round` is a
+  // scrubber round that a peer has requested. Rule 22 requires that either that peer or this node stays
+  // unready until the round ends. After a result of true, this node stays unready, so the peer need not wait
+  // for the round.
   [[nodiscard]] bool stay_behind_until(RoundNumber round);
 
  private:

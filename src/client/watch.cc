@@ -225,8 +225,9 @@ class Watch::Impl {
           break;
         }
         if (response.has_resync()) {
-          // Restart the watch at the present. on_resync() is called only after the new stream has started, so
-          // that no event is lost between the handler's reload and that stream.
+          // Restart the watch at the present. The handler must then reload its data, which it does in
+          // on_resync(). That method is called only after the new stream has started, so that no event is
+          // lost between the reload and the new stream.
           start_.after_position.reset();
           resync_pending_ = true;
           return {.error = base::refused(base::Code::out_of_range, kResyncReason,

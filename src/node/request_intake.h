@@ -1,6 +1,7 @@
-// RequestIntake is the entry point for writes, reads, calls to the leader and peer messages. It acquires
-// permits for them, and queues them for the core loop or, in the case of a stale read, for the apply thread.
-// If no permit is available, a request fails at once, and a peer message is dropped. Thread-safe.
+// RequestIntake is the entry point for requests (writes, reads and calls to the leader) and for peer
+// messages. It acquires permits, and then queues the request or message for the core loop. A stale read is
+// queued for the apply thread instead. If no permit is available, a request fails at once, and a peer message
+// is dropped. Thread-safe.
 #pragma once
 
 #include <atomic>

@@ -41,8 +41,8 @@ class File {
   // Like fdatasync: on success, everything written is on stable storage. Do not simply retry a failed sync,
   // because the retry can succeed without writing the data.
   [[nodiscard]] virtual DiskResult<void> sync_data() = 0;
-  // Writes and syncs, in a single operation where the disk supports that. It may also write zeros from the
-  // end of `bytes` to the next 4 KiB boundary, which can overwrite data or extend the file.
+  // Writes and syncs, in a single operation where the disk supports that. This method may also write zeros
+  // from the end of `bytes` to the next 4 KiB boundary. Those zeros can overwrite data or extend the file.
   [[nodiscard]] virtual DiskResult<void> write_synced(std::uint64_t offset_bytes, std::string_view bytes) {
     auto written = write_at(offset_bytes, bytes);
     return written ? sync_data() : written;
@@ -71,8 +71,8 @@ class FileSystem {
  public:
   virtual ~FileSystem() = default;
   // Locks the folder, so that no second log can use it from this process, another process or another machine.
-  // Fails with EWOULDBLOCK if the folder is already locked. Creates a file named `lock` in the folder, which
-  // is never deleted.
+  // Fails with EWOULDBLOCK if the folder is already locked. Creates a file named `lock` in the folder. That
+  // file is never deleted.
   [[nodiscard]] virtual DiskResult<std::unique_ptr<FolderLock>> lock_folder(const std::string& path) = 0;
   // Creates a file with mode 0600. Fails if the file already exists.
   [[nodiscard]] virtual DiskResult<std::unique_ptr<File>> create(const std::string& path) = 0;

@@ -56,8 +56,8 @@ LogIndex::UpdateResult LogIndex::add_entry(const EntryLocation& entry) {
   last_term_ = entry.term;
   if (!extents_.empty()) {
     Extent& last_extent = extents_.back();
-    // An entry that overwrites others starts a new extent, because an extent must not contain dropped
-    // entries.
+    // An entry that overwrites earlier entries starts a new extent. The bytes of the overwritten entries
+    // remain in their segment, and an extent must not include those bytes.
     if (last_extent.segment == entry.segment && !overwrites && last_extent.last.next() == entry.index &&
         entry.offset_bytes - last_extent.offset_bytes < kExtentBytes) {
       last_extent.last = entry.index;

@@ -44,8 +44,8 @@ DiskResult<base::FileDescriptor> open_descriptor(const std::string& operation, c
   return base::FileDescriptor(number);
 }
 
-// Whether syncfs() is as safe as a sync of each file. It reports lost writes only since Linux 5.8, and some
-// file systems, such as those that use FUSE, return from it before the data is on stable storage.
+// Whether syncfs() is as safe as a sync of each file. syncfs() reports lost writes only since Linux 5.8. On
+// some file systems, such as those that use FUSE, syncfs() also returns before the data is on stable storage.
 bool is_syncfs_reliable(const base::FileDescriptor& file) {
   struct ::utsname kernel{};
   struct ::statfs info{};
@@ -119,8 +119,8 @@ class PosixFile final : public File {
   }
 
   DiskResult<void> sync_data() override {
-    // Do not retry, even after EINTR: after any error it is unknown which pages the kernel still considers
-    // dirty.
+    // Do not retry, even after EINTR. After any error it is unknown which pages the kernel still considers
+    // dirty, so a retry could succeed without writing the data.
     if (::fdatasync(descriptor_.fd()) != 0) {
       return failed("fdatasync", path_, errno);
     }
@@ -179,8 +179,8 @@ DiskResult<base::FileDescriptor> lock_for_other_machines(const std::string& fold
 class PosixFileSystem final : public FileSystem {
  public:
   DiskResult<std::unique_ptr<FolderLock>> lock_folder(const std::string& path) override {
-    // Lock the folder itself. A lock file could be deleted, and another process could then create and lock a
-    // new one.
+    // Lock the folder itself, in addition to the file that lock_for_other_machines() locks. That file alone
+    // is not enough: it could be deleted, and another process could then create and lock a new one.
     auto descriptor = open_descriptor("lock", path, O_RDONLY | O_DIRECTORY);
     if (!descriptor) {
       return std::unexpected(descriptor.error());

@@ -1,5 +1,5 @@
-// Tests the basic commands of the CLI against scripted servers: the requests that they send, their output on
-// stdout and stderr, and their exit codes.
+// Tests the basic commands of the CLI against scripted servers. The tests check the requests that a command
+// sends, its output on stdout and stderr, and its exit code.
 #include <gmock/gmock.h>
 #include <google/protobuf/util/json_util.h>
 #include <gtest/gtest.h>

@@ -317,8 +317,9 @@ TEST(Watch, LeavesCutOffNodeForWritableNode) {
   }});
   FakeStatusMethod cut_off_too(false);
   FakeStatusMethod other_cluster(true, "c2");
-  // The test must show that the watch probes and rejects the two unsuitable nodes above. The probes start
-  // at a random node, so the healthy node reports itself writable only once both have been probed.
+  // The test must show that the watch probes and rejects the two unsuitable nodes above. The probes start at
+  // a random node, so the watch could find the healthy node first and probe no further. To prevent that, the
+  // healthy node reports itself writable only after both unsuitable nodes have been probed.
   FakeStatusMethod healthy(false);
   healthy.on_request([&] {
     if (cut_off_too.request_count() > 0 && other_cluster.request_count() > 0) {

@@ -25,8 +25,9 @@ inline std::string take_line(std::string_view& bytes) {
 }
 
 // Returns true if the host has only characters that occur in host names and IP addresses. parse_address()
-// also accepts hosts such as "a]b", and leaves it to the resolver to reject them. Such an address may not
-// parse again after it is printed, so the targets do not check its round trip.
+// also accepts hosts such as "a]b", and leaves it to the resolver to reject them. If such an address is
+// printed, parsing the printed text can fail. The fuzz targets therefore check that round trip only for
+// plausible hosts.
 inline bool has_plausible_host(const base::Address& address) {
   return base::has_only_alphanumerics_and(".-_:%", address.host);
 }

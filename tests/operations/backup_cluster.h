@@ -106,8 +106,8 @@ class BackupCluster {
       expected[repository().backup_names()->front()] = chat;
     }
     EXPECT_EQ(attempts.size(), 28U);
-    // The simulation begins on Friday the 15th at 08:00. The weekly rule keeps the backup of Sunday the 17th,
-    // because that is the last day of the previous calendar week.
+    // The simulation begins on Friday the 15th at 08:00, and ends on Friday the 22nd. The weekly rule keeps
+    // the last backup of Sunday the 17th, because the first of the two calendar weeks ends on that day.
     EXPECT_THAT(kept(13), ::testing::ElementsAre("2027-01-22-02", "2027-01-21-20", "2027-01-21-14",
                                                  "2027-01-20-20", "2027-01-19-20", "2027-01-17-20"));
     const std::vector<std::string> names = repository().backup_names().value();

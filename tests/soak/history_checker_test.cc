@@ -96,8 +96,9 @@ TEST_F(HistoryCheckerTest, DetectsInboxInWrongOrder) {
   expect_only(Anomaly::reordered);
 }
 
-// A read returns outdated messages. If the read reports its true, old position, that position contradicts
-// real time. If it falsely reports the current position, its messages are wrong for that position.
+// A read returns outdated messages. If the read reports its true, old position, the order is wrong:
+// operations at higher positions had finished before the read began. If the read falsely reports the current
+// position, its messages are wrong for that position.
 TEST_F(HistoryCheckerTest, DetectsStaleRead) {
   history_.push_back(
       make_operation(1, 60, 70, 5, ReadConversation{.peer = 0, .limit = 9, .seen = {{5, 1, false}}}));

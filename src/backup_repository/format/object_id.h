@@ -24,8 +24,9 @@ struct ObjectId {
 [[nodiscard]] std::string object_name(const ObjectId& id);
 [[nodiscard]] std::optional<ObjectId> parse_object_name(std::string_view name);
 
-// IdRange is the set of ids that begin with certain hex digits. Work that needs a set of ids in memory
-// handles one range at a time, so that its memory use does not grow with the repository.
+// IdRange is the set of ids that begin with certain hex digits. Some operations must keep a set of ids in
+// memory. Such an operation processes one range at a time, so that its memory use does not grow with the
+// repository.
 class IdRange {
  public:
   IdRange() = default;  // All ids.

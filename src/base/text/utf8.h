@@ -18,7 +18,8 @@ namespace parley::base {
 }
 
 // Returns the longest prefix of `text` that has at most `max_bytes` and does not end inside a character. The
-// state machine cuts quotes with this function, so its results must never change.
+// state machine uses this function to shorten the text of a quoted message, and must behave the same in every
+// release. This function's results must therefore never change.
 [[nodiscard]] constexpr std::string_view prefix_of_whole_characters(std::string_view text,
                                                                     std::size_t max_bytes) {
   if (text.size() <= max_bytes) {

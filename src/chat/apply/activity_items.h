@@ -1,5 +1,5 @@
 // ActivityItems creates, changes and erases activity items. It erases old items of an account that has too
-// many. It also accounts for the item budget, which limits how many items the commands of all clients may
+// many. It also keeps track of the item budget, which limits how many items the commands of all clients may
 // change in one second. Private to chat, and used only on the apply thread.
 #pragma once
 
@@ -20,10 +20,11 @@ class ActivityItems {
   [[nodiscard]] std::optional<ActivityRow> find(const MembershipKey& member, MessageId message,
                                                 bool is_thread);
   // Gives the member an unread item in place of any existing item for the message or thread. If that adds an
-  // item and the account then has more than `max_activity_items`, erases the account's oldest read item. If
-  // there is no read item, erases the oldest unread item in the same room, provided that the account has more
-  // than `unread_items_kept_per_room` unread items there. A busy room therefore never displaces another
-  // room's unread items.
+  // item and the account then has more than `max_activity_items`, at most one item is erased:
+  // - If the account has items that are marked as read, the oldest of those is erased.
+  // - Otherwise, if the account has more than `unread_items_kept_per_room` unread items in the new item's
+  //   room, the oldest of those is erased.
+  // A busy room therefore never displaces another room's unread items.
   void put_unread(const MembershipKey& member, MessageId message, ActivityKind kind, Position order);
   // Like put_unread(), but the item is read, so it never displaces an unread item.
   void put_read(const MembershipKey& member, MessageId message, ActivityKind kind, Position order);
@@ -36,8 +37,8 @@ class ActivityItems {
   [[nodiscard]] std::size_t allowance();
   // Charges `count` items to this second's item budget. A count of at most `max_items_outside_budget` is free
   // and always succeeds. Returns false if the items do not fit, and the caller must then defer the change. A
-  // failure uses up the rest of the budget, so that later commands in the same second can defer their changes
-  // without reading many rows.
+  // failure also uses up the rest of the budget, which saves work for later commands in the same second: a
+  // reply in a thread reads only about allowance() followers before it decides to defer its change.
   [[nodiscard]] bool try_charge(std::size_t count);
 
  private:

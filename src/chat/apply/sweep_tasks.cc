@@ -21,8 +21,9 @@ constexpr std::size_t kRowsPerAccountCheck = 4;
 }  // namespace
 
 void CommandExecutor::queue_account_tasks(AccountId account) {
-  // If the account was disabled or enabled, each of its rooms may need a new owner. A deleted account needs
-  // no such task, because a Sweep removes it from its rooms and appoints new owners at that time.
+  // If the account was disabled or enabled, each of its rooms may need a new owner, so queue a task that
+  // checks those rooms. A deleted account does not need this task, because a Sweep removes it from its rooms
+  // and appoints new owners at that time.
   if (store_.is_alive(account) && !store_.rooms.memberships_of(account, {}, 1).empty()) {
     store_.tasks.put({.kind = TaskKind::ensure_owners, .subject = account.value(), .actor = account});
   }

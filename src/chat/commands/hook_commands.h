@@ -1,6 +1,6 @@
-// The commands that manage hooks, and that post their messages. If the optional principal of a command is
-// absent, the command comes from the operator, who has the rights of an admin. chat/commands/command.h
-// explains the parts of a command.
+// The commands that manage hooks, and the command that posts a hook's message. If the optional principal of a
+// command is absent, the command comes from the operator, who has the rights of an admin.
+// chat/commands/command.h explains the parts of a command.
 #pragma once
 
 #include <cstdint>

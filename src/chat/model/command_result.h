@@ -12,10 +12,10 @@
 
 namespace parley::chat {
 
-// Says whether a command succeeded and, if it did not, why it was refused. A refused command may leave a
-// stored result. It changes no data of the chat, except that a refused login can record a wrong password, a
-// wrong code or a login ticket. to_error() converts a refusal to an API error. This enum's numeric values are
-// stored in the state and sent between nodes.
+// Says whether a command succeeded and, if it did not, why it was refused. A refused command changes no data
+// of the chat, although it may leave a stored result. The exception is a refused login, which can store a
+// login ticket, or record that a password or a code was wrong. to_error() converts a refusal to an API error.
+// This enum's numeric values are stored in the state and sent between nodes.
 //
 // If a verdict leaves no stored result, a retry with the same request id is decided anew.
 enum class Verdict : std::uint8_t {
@@ -32,13 +32,15 @@ enum class Verdict : std::uint8_t {
   // The request id is so old that its stored result may have been deleted, so the outcome is unknown. This
   // verdict is final, because such an id is never accepted again.
   request_id_forgotten = 7,
-  // The time in the request id is more than 60 s in the future. This verdict leaves no stored result, because
-  // deleting that result later would make all lower request ids count as forgotten, including every id up to
-  // that future time.
+  // The time in the request id is more than 60 s in the future. This verdict leaves no stored result, for the
+  // following reason. Request ids sort by their time. When a stored result is deleted, its id and all lower
+  // ids count as forgotten. Deleting a result for this id would therefore make the cluster refuse every new
+  // id up to that future time.
   request_id_ahead = 8,
-  // An earlier attempt of this CreateAccount created `account` at `position`, but its session has a different
-  // token, so this attempt's token is not valid. The node must verify the password. If the password is
-  // correct, the node opens a session with LogIn, and otherwise it returns to_error() (rule 5).
+  // An earlier attempt of this CreateAccount created `account` at `position`, and opened a session. Each
+  // attempt has its own token, so this attempt's token belongs to no session. Before the node gives the
+  // caller a session, it must verify the password. If the password is correct, the node opens a session with
+  // LogIn. Otherwise the node returns to_error() (rule 5).
   created_by_earlier_attempt = 9,
   // The login rate limit was reached. This verdict does not reveal whether the password was correct, and
   // leaves no stored result.

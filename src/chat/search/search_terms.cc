@@ -11,14 +11,17 @@
 namespace parley::chat {
 namespace {
 
-// A word of at most this many bytes, such as "the" or "会", is *short*. Of a pair's second word, which can be
-// a search prefix, pair_term() hashes only this many bytes. So this must not exceed kMinPrefixBytes in
-// search_query.cc.
+// A word of at most this many bytes, such as "the" or "会", is *short*.
+//
+// The constant has a second use. When pair_term() hashes two adjacent words, it takes only this many bytes
+// from the second word. A search may give only a prefix of the second word, and that prefix must yield the
+// same hash as the whole word. The constant must therefore not exceed kMinPrefixBytes in search_query.cc.
 constexpr std::size_t kShortWordBytes = 3;
 // The number of possible hash values for two adjacent words. The index stores these hashes to find phrases
-// (see pair_term()). Few values keep the index small: more messages then share each value, and FTS5 stores
-// only the gaps between the ids of those messages. About 3% of all 200-byte messages have any given hash
-// value, so a gap usually fits in one byte.
+// (see pair_term()). The number is low in order to keep the index small. For each value, FTS5 stores only the
+// gaps between the ids of the messages that have the value. The more messages share a value, the smaller
+// those gaps are. About 3% of all 200-byte messages (one in 30) have any given hash value, so a gap usually
+// fits in one byte.
 constexpr std::uint32_t kPairHashes = 1'024;
 // The number of hash values if both words are short, as in "of the". Such words occur in many messages, so a
 // search relies on the pair's hash to narrow the candidates, and that hash must collide less often.
@@ -41,8 +44,9 @@ std::vector<std::string_view> split_words(std::string_view words) {
   return result;
 }
 
-// Returns the *pair term* of two adjacent words: '_' and their hash, such as "_417". No word contains '_'.
-// Only the start of the second word is hashed, so that a search can compute the term from a prefix of it.
+// Returns the *pair term* of two adjacent words: '_' and their hash, such as "_417". No word contains '_', so
+// a pair term never equals a word. Only the start of the second word is hashed, so that a search can compute
+// the term from a prefix of that word.
 std::string pair_term(std::string_view first, std::string_view second, TextLength length) {
   const std::uint32_t hash = base::crc32c(second.substr(0, kShortWordBytes), base::crc32c(first));
   if (length == TextLength::long_text) {

@@ -30,8 +30,9 @@ class StateCopy {
   // Copies up to `max_pages` pages. Returns true once the copy is complete and its file is closed. The source
   // must have no open transaction.
   //
-  // Throws if a write to the destination fails, or has failed during an earlier commit of the source. Such a
-  // failure does not affect the source.
+  // Throws if a write to the destination fails. A commit of the source also writes to the destination, to
+  // update the pages that are already copied. If such a write has failed, this method throws too. Neither
+  // failure affects the source.
   [[nodiscard]] bool step(int max_pages);
 
  private:

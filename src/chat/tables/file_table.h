@@ -1,6 +1,6 @@
-// FileTable stores the files, the hashes of their chunks, the messages and pictures that use each file, and
-// the space that each account's files take. These tables exist from state format 3 on. Private to chat, and
-// used only on the thread that owns the Store.
+// FileTable stores the files, the hashes of their chunks, the messages, accounts and rooms that use each
+// file, and the space that each account's files take. These tables exist from state format 3 on. Private to
+// chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <optional>
@@ -69,8 +69,8 @@ class FileTable {
   // false if the chat has never had a file.
   [[nodiscard]] bool take_blobs_changed();
 
-  // Records that `holder` uses the file as its attachment number `index`. `conversation` is none for a
-  // picture.
+  // Records that `holder` uses the file as its attachment number `index`. `conversation` is none if the file
+  // is the picture of an account or a room.
   void add_use(FileHolder holder, std::size_t index, FileRow file, ConversationId conversation);
   // Ends all of the holder's uses of files. A file that is then unused expires after
   // base::kUnusedFileLifetime_ms. Returns the number of rows changed.

@@ -1,6 +1,6 @@
 // Decides whether a message notifies an account. The nodes apply notification levels and quiet hours only to
-// Web Push, so a client that shows notifications from a watch must apply them itself. These functions make no
-// calls, and any thread may use them.
+// Web Push, so a client that shows notifications from a watch must apply those settings itself. These
+// functions do not contact a node, and any thread may use them.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +11,8 @@
 
 namespace parley::cli {
 
-// The notification settings of an account that apply to one message: those for its conversation and for its
-// thread.
+// The notification settings of an account that apply to one message: those for the message's conversation and
+// for the message's thread.
 struct NotificationSettings {
   v1::NotificationLevel level = v1::NOTIFICATION_LEVEL_UNSPECIFIED;
   bool is_group = false;

@@ -23,8 +23,9 @@ struct LocalFile {
   std::uint64_t size_bytes = 0;
 };
 
-// Makes the name of a downloaded file safe to use locally. The sender chose the name, so it must not act as a
-// path, name a hidden file or look like an option.
+// Makes the name of a downloaded file safe to use locally. The name cannot be trusted, because the sender
+// chose it. The result contains no "/", and does not begin with "." (like a hidden file) or "-" (like an
+// option).
 [[nodiscard]] std::string sanitize_file_name(std::string name);
 
 }  // namespace parley::cli

@@ -31,8 +31,8 @@ InterruptHandler::InterruptHandler(InterruptOptions options)
 InterruptHandler::~InterruptHandler() {
   shutdown_.post([] {});
   thread_.join();
-  // Consume the pending signals. Otherwise one would terminate the process as soon as it is unblocked, before
-  // the command's outcome is printed.
+  // Consume the pending signals. Otherwise a pending signal would terminate the process as soon as the
+  // signals are unblocked, before the command's outcome is printed.
   handle_pending_signals();
 }
 

@@ -138,8 +138,9 @@ class Installation {
         undone ? "\nThis machine is as it was before" + exceptions + ". You can run the command again."
                : "\nNot all changes could be reversed: " + undone.error().message;
     // The failed join may have left this node in the cluster: the leader adds a node on receiving its
-    // request, even if it cannot connect back to that node. This machine can neither check that nor remove
-    // the node, which only a member may do. So explain to the operator how to clean up.
+    // request, even if it cannot connect back to that node. This machine cannot check whether the node was
+    // added. It cannot remove the node either, because only a member may remove a node. So explain to the
+    // operator how to clean up.
     if (has_asked_to_join_) {
       error.message += fmt::format(
           "\nThe cluster may still list node {0} as a learner that does not respond. Running this command "
@@ -315,9 +316,9 @@ class Installation {
   base::Result<void> write_files() {
     base::Result<void> written;
     for (const auto& [path, contents] : plan_.files) {
-      // Rename an existing file with other contents instead of overwriting it, because it may be the only
-      // copy of a key that older backups need. A symbolic link is renamed too, so that its target stays
-      // untouched.
+      // If the file already exists and its contents differ, rename it instead of overwriting it. The old file
+      // may be the only copy of a key that older backups need. A symbolic link is renamed too, so that its
+      // target stays untouched.
       std::error_code ignored;
       if (written && (std::filesystem::is_symlink(path, ignored) ||
                       base::read_regular_file(path).value_or(contents) != contents)) {
@@ -444,9 +445,10 @@ class Installation {
     return undo_.write_file(paths_.restore_marker(), restore.source(), 0644, current_user());
   }
 
-  // Makes registration require an invitation before anyone can reach the node. A new chat lets anyone
-  // register, and its first account becomes the admin. So this step runs the node briefly on random loopback
-  // ports, changes the registration mode, and stops the node again.
+  // Restricts registration to invited people, while the node is still unreachable from the network. A new
+  // chat lets anyone register, and its first account becomes the admin, so a stranger could otherwise take
+  // over the chat. This step runs the node briefly on random loopback ports, changes the registration mode,
+  // and stops the node again.
   base::Result<void> close_registration_in_private() {
     const auto folder = base::TemporaryFolder::create("parley-setup");
     const std::vector<std::uint16_t> ports = find_free_loopback_ports(3);

@@ -64,8 +64,8 @@ base::Result<NodeState> LocalNode::status() const {
 }
 
 base::Result<bool> LocalNode::has_accounts() const {
-  // Bots do not count as accounts here. Reading one page is enough, because a page of the maximum size holds
-  // more accounts than there can be bots.
+  // Only the accounts of people count here, not those of bots. Reading one page is enough: the maximum page
+  // size exceeds the maximum number of bots, so the first page includes a person's account if there is any.
   v1::ListPeopleRequest request;
   request.set_page_size(base::kMaxPageSize);
   return call_local_node<v1::ListPeopleResponse>(data_folder_, stop_, request, [](const auto& page) {

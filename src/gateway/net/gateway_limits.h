@@ -39,7 +39,8 @@ struct GatewayLimits {
   // How long a closing connection stays open, so that the client can read the last response.
   std::chrono::milliseconds linger{2'000};
   // An HTTP/2 client that sends nothing for `ping_after` gets a PING. The connection is closed if the client
-  // still sends nothing within `ping_timeout`. A client that is reading a backlog of output gets longer.
+  // still sends nothing within `ping_timeout`. A client that is still reading a backlog of output is given
+  // more time, because the PING waits behind that backlog.
   std::chrono::milliseconds ping_after{20'000};
   std::chrono::milliseconds ping_timeout{10'000};
   std::size_t max_connections = 20'000;      // Lowered automatically if RLIMIT_NOFILE is too small.

@@ -26,8 +26,9 @@ struct Reductions {
 struct Options {
   Reductions reductions;
   // The search gives up when it has stored more states than this. The search stores states of the cluster and
-  // states of single nodes. A node state is much larger, so it counts as kStatesPerNodeState cluster states
-  // (see search.cc). The default needs less than 4 GB of memory.
+  // states of single nodes. A node state holds a whole raft::Core, whereas a cluster state holds little more
+  // than ids that refer to node states and inboxes. Each node state therefore counts as kStatesPerNodeState
+  // cluster states (see search.cc). The default needs less than 4 GB of memory.
   std::uint64_t max_states = 15'000'000;
 };
 

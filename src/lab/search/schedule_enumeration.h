@@ -1,9 +1,9 @@
 // Lists every schedule of a given length that can be built from a small set of steps. Thread-safe.
 //
 // A step is a send or a read by either user, a crash or a restart of any server, any of the 15 ways to cut
-// the three servers and two clients into two sides, or a heal. Each step is followed by one of
-// kEnumeratedWaits, and the last step by kSettlingWait. Schedules that contain no send, or a step without
-// effect, are left out.
+// the three servers and two clients into two sides, or a heal, which reconnects the sides. Each step is
+// followed by one of kEnumeratedWaits, and the last step by kSettlingWait. A schedule is left out if it
+// contains no send, or if one of its steps has no effect.
 #pragma once
 
 #include <array>

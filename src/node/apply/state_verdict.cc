@@ -23,8 +23,9 @@ std::size_t count_voters_if(const ReportedHashes& reports, const std::vector<raf
 // - `hash` is the incremental hash of a majority of the voters. A row that changes outside the log alters
 //   only the recomputed hash. So even in a two-node cluster, the incremental hashes agree and show which
 //   node's recomputed hash is correct.
-// - `hash` is the recomputed hash of at least half of the voters. Without this condition, most voters might
-//   have to discard their states, and no leader could be elected without them.
+// - `hash` is the recomputed hash of at least half of the voters. A node whose recomputed hash differs from
+//   the correct hash discards its state. Without this condition, most voters might discard their states at
+//   once, and no leader could be elected without those voters.
 bool is_correct_hash(const chat::StateHash& hash, const ReportedHashes& reports,
                      const std::vector<raft::Member>& voters) {
   const auto incremental_hash_matches = [&](const chat::RecomputedHash& state) {

@@ -54,16 +54,18 @@ struct FileStorageRecord {
   // While chunks are being copied to or from a store, all chunks up to this hash have been copied.
   base::BlobHash copied_through;
   std::uint64_t moves_back = 0;  // How often the phase `copying_back` has begun.
-  // Each object's name contains a log position. An object at or below this position may be the target of a
-  // delayed DELETE request, so a node must not rely on it when it deletes its own copy of the chunk.
+  // Each object's name contains a log position. If that position is at or below `deletion_fence`, a delayed
+  // DELETE request may still remove the object. A node must therefore not rely on such an object when the
+  // node deletes its own copy of the chunk.
   base::Position deletion_fence;
   std::int64_t swept_unix_s = 0;  // When the leader last began to delete unused objects.
   bool operator==(const FileStorageRecord&) const = default;
 };
 
 [[nodiscard]] std::string encode_file_storage(const FileStorageRecord& record);
-// Returns the record as it applies to the cluster `cluster_id`. If another cluster wrote the record, the
-// result has the phase `on_nodes`, and that cluster's folder is among the inherited ones.
+// Returns the record as it applies to the cluster `cluster_id`. After a restore or a recovery, the stored
+// record is still the one that the original cluster wrote. The result then has the phase `on_nodes`, and the
+// original cluster's folder is in `inherited_folders`.
 [[nodiscard]] FileStorageRecord decode_file_storage(const std::string& value,
                                                     const base::ClusterId& cluster_id);
 

@@ -118,7 +118,8 @@ RestoreResult restore_backup(wal::FileSystem& files, const BackupReader& reader,
     }
   }
   // Blobs are written directly to their final folder instead of the staging folder, because the final folder
-  // may be on a separate disk. That is harmless if the restore fails, because no state then refers to them.
+  // may be on a separate disk, and a file cannot be renamed from one disk to another. If the restore fails,
+  // any blobs that remain are harmless, because no state refers to them.
   blobs::Store store(files, data_folder);
   auto contents = build_restored_folder(files, reader, staging_folder + "/data", id, store);
   if (!contents && !has(blobs::kFolder)) {

@@ -35,8 +35,10 @@ class NodeReports {
 
   // Asks all members in `status` at once, and returns their reports in order of id. Blocks for up to about 2
   // seconds. A member of an older release cannot be asked, so its /metrics and /readyz are read instead.
-  // While this node cannot write, it also reads the /metrics and /readyz of members that do not answer, in
-  // order to recognize running nodes that have lost their data.
+  //
+  // A member that is running but has lost its data has no peer connection, so it does not answer. To
+  // recognize such members, this method also reads the /metrics and /readyz of each member that does not
+  // answer. It does so only while this node cannot write.
   [[nodiscard]] std::vector<health::NodeObservation> collect(const node::NodeStatus& status) const;
 
  private:

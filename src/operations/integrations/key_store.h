@@ -1,9 +1,10 @@
 // KeyStore keeps the IntegrationKeys in a cluster record. It creates them when they are first needed, so a
 // cluster that uses no push, outgoing hooks, second factors or single sign-on has no such record.
 //
-// The record is sealed with the cluster key. A node without TLS has no cluster key, so a node stores the
-// record unsealed if it runs without TLS or accepts peers that do. If the operator has set a backup key, a
-// second record holds the restore copy (restore_copy_of_keys.h).
+// The record is sealed with the cluster key. A node without TLS has no cluster key, and could not decrypt a
+// sealed record. A node therefore stores the record unsealed if the node runs without TLS, or accepts peers
+// without TLS. If the operator has set a backup key, a second record holds the restore copy
+// (restore_copy_of_keys.h).
 //
 // If the keys cannot be decrypted, KeyStore keeps them until the operator confirms that they are lost.
 // Replacing them would end all subscriptions, invalidate all signing secrets, and lose the secrets that the
@@ -49,13 +50,14 @@ class KeyStore final : public Task {
   // Returns the condition of the keys, for example absent or unreadable. Unlike get(), it never creates keys,
   // and it always reads this node's local state.
   [[nodiscard]] base::Result<State> state();
-  // Replaces keys that get() cannot decrypt with new ones, and returns whether it did. Does nothing during a
-  // CA rotation, in which the nodes do not all have the same cluster keys.
+  // If get() cannot decrypt the stored keys, replaces them with new keys. Returns whether the keys were
+  // replaced. Does nothing during a CA rotation: the nodes then do not all have the same cluster keys, so
+  // another node may still be able to decrypt the stored keys.
   [[nodiscard]] base::Result<bool> replace_if_unreadable();
   // Makes sure that the restore copy holds the current keys, encrypted with this node's backup key. Does
   // nothing if this node has no backup key, or if the keys are absent or unreadable. Call this before a
-  // backup copies the state, because the leader may not have updated the restore copy yet, or may lack this
-  // node's backup key.
+  // backup copies the state. Normally the leader's task keeps the restore copy up to date, but the leader may
+  // not have done so yet, or may lack this node's backup key.
   [[nodiscard]] base::Result<void> prepare_for_backup();
 
   [[nodiscard]] std::chrono::milliseconds run_once(const std::stop_token& stop) override;

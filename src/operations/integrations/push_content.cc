@@ -61,8 +61,8 @@ bool is_quiet_time(const chat::DuePush& push, std::int64_t now_unix_s) {
 web_push::Notification notification_for(const chat::DuePush& push) {
   const chat::Message& message = push.message;
   const chat::PushTarget& target = push.subscription.target;
-  // If the URL ends in "/activity", the web app marks the message's activity item as read, and opens the
-  // thread if the message is a reply.
+  // Clicking the notification opens the URL in `navigate`. If that URL ends in "/activity", the web app marks
+  // the message's activity item as read, and opens the thread if the message is a reply.
   const bool is_activity = is_room_message(message) || (message.details && message.details->is_thread_only);
   web_push::Notification notification{
       .navigate =

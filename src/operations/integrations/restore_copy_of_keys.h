@@ -1,8 +1,9 @@
 // The *restore copy* is a second copy of the IntegrationKeys in the state, encrypted with the backup key
 // instead of the cluster key. It lets the keys survive a restore in which the cluster gets a new CA.
 //
-// The backup key may be a passphrase, so each function takes about 0.1 seconds and 32 MiB to derive a key
-// from it. Both fail only if that memory is not available. Any thread may call them.
+// The backup key may be a passphrase, so each of the two functions below first derives an encryption key from
+// it. That takes about 0.1 seconds and 32 MiB. The functions fail only if that memory is not available. Any
+// thread may call them.
 #pragma once
 
 #include <optional>

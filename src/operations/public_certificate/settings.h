@@ -19,8 +19,9 @@ struct PublicCertificateSettings {
   std::string email;          // The contact address of the ACME account. May be empty.
   // The CAs to trust when connecting to the ACME server over HTTPS. If empty, the system's CAs are trusted.
   std::string trusted_cas_pem;
-  // The proxy for outgoing requests. The task only compares this value with the one at its last failure, so
-  // that it can retry without a backoff once the operator has corrected the setting.
+  // The proxy for outgoing requests. PublicCertificateTask uses this value only to notice that the setting
+  // has changed since the last failed attempt. The operator may have corrected the setting, so the task then
+  // retries without a backoff.
   std::string outgoing_proxy;
   bool answers_http = false;  // True if this node listens on the redirect port, which HTTP-01 needs.
   // The file in which this node keeps a copy of the certificate and its key, so that it can present the
@@ -39,8 +40,9 @@ struct PublicCertificateStatus {
   // Says why the last try to obtain a certificate failed, or what prevents a try, and what the operator can
   // do about it. Empty if nothing is wrong.
   std::string last_error;
-  // Says why an account or a certificate from before a CA rotation could not be deactivated or revoked yet.
-  // Such a failure does not affect the current certificate.
+  // After a CA rotation, the old ACME account is deactivated and the old certificate is revoked. This field
+  // says why one of these steps has not succeeded yet. Such a failure does not affect the current
+  // certificate.
   std::string revocation_error;
   bool is_from_staging = false;
   // True if the certificate in use is not from the configured ACME server, and so has yet to be replaced.

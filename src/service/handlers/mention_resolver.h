@@ -27,8 +27,9 @@ struct MentionTarget {
 }
 
 // Returns the accounts that @here mentions in a message of `author`. If the author is not a member of the
-// conversation, returns an empty list and no error. Only the state machine may refuse the command, because
-// the command could be the retry of a write that has already succeeded.
+// conversation, returns an empty list and no error. The command could be the retry of a write that succeeded
+// before the author left, and such a retry must get the first attempt's result (rule 5). So only the state
+// machine may refuse the command.
 [[nodiscard]] base::Result<std::vector<chat::AccountId>> online_members(const node::ChatNode& node,
                                                                         chat::Reader& reader,
                                                                         chat::AccountId author,

@@ -26,8 +26,8 @@ chat::ChunkNumber requested_chunk(const auto& request) {
   return request.preview() ? chat::ChunkNumber() : chat::chunk_at(request.offset_bytes());
 }
 
-// Returns a deadline slightly before the call's own. If a blob operation times out, its specific error then
-// still reaches the client.
+// Returns a deadline slightly before the call's own. A slow blob operation thus times out before the call
+// does, and the client receives the operation's specific error instead of a general timeout.
 node::Deadline blob_deadline(const CallBase& call) {
   const auto now = std::chrono::steady_clock::now();
   return now + (call.deadline() - now) * 9 / 10;

@@ -176,8 +176,9 @@ TEST_F(FilesTest, BackupPausesDeletionBeforeItsReadBarrierHasPassed) {
   auto is_fresh = sink->is_fresh();
   cluster_.node(1).back_up(sink);
   ASSERT_TRUE(wait_until([&] { return blobs.is_deletion_paused(); }));
-  // The backup's read barrier needs a majority, so it cannot succeed until node 2 starts. If the backup is
-  // not marked as stale, its barrier has therefore succeeded while deletion was already paused.
+  // Deletion is now paused. The backup's read barrier cannot have succeeded yet, because it needs a majority.
+  // Start node 2, and check that the backup is not marked as stale. That shows that the barrier succeeded,
+  // and thus that the pause came before the barrier's success.
   cluster_.start(2);
   EXPECT_TRUE(is_fresh.get());
   EXPECT_FALSE(blobs.is_deletion_paused());

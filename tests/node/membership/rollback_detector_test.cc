@@ -57,8 +57,9 @@ class RollbackDetectorTest : public ::testing::Test {
   RollbackDetector detector_ = start_detector();
 };
 
-// An older release sends only durable positions. Entries 6 to 9 of term 2 may be missing just because the
-// leader of term 3 has overwritten them, so their absence does not prove a rollback.
+// An older release sends only durable positions. Here a peer reports that node 1 had synced its log up to
+// entry 9 in term 2, but node 1's log ends with entry 5. The leader of term 3 may have overwritten entries 6
+// to 9, so their absence does not prove a rollback.
 TEST_F(RollbackDetectorTest, DurablePositionFromAnEarlierTermProvesNothing) {
   detector_.on_message(PeerGossip{{position(1, 2, 9)}});
   detector_.on_message(PeerGossip{{position(1, 2, 9)}});

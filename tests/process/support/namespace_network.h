@@ -1,9 +1,10 @@
-// Network emulates several machines on one switch. Each machine is a network namespace with its own IP
-// address. The last machine is behind a NAT gateway that forwards the client and peer ports to it. The test
-// process is one more host on the switch.
+// The class Network emulates several machines on one switch. Each machine is a network namespace with its own
+// IP address. The last machine is behind a NAT gateway that forwards the client and peer ports to it. The
+// test process is one more host on the switch.
 //
-// Requires root, and aborts the test without it. Network adds an interface to the test's own namespace, so
-// register a suite that uses this class with the option OWN_NETWORK (see cmake/Parley.cmake).
+// Requires root, and aborts the test without it. The class adds an interface to the test process's network
+// namespace, which would disturb other tests in that namespace. A suite that uses the class must therefore
+// have the CMake option OWN_NETWORK, which runs the suite in a new namespace (see cmake/Parley.cmake).
 #pragma once
 
 #include <memory>

@@ -1,6 +1,6 @@
 // ThreadTable holds each thread's summary, its replies and its followers. A thread's id is the id of its
-// first message. The tables exist from state format 5 on. Private to chat, and used only on the thread that
-// owns the Store.
+// first message. The tables exist from state format 5 on. Private to chat, and used only on the OS thread
+// that owns the Store.
 #pragma once
 
 #include <cstddef>
@@ -90,8 +90,10 @@ class ThreadTable {
                                                            MessageId after, std::size_t limit);
 
   // Returns the account's row even if the account no longer follows the thread. The caller must check two
-  // fields: `is_following` is false if the account has unfollowed, and `joined_at` differs from that of the
-  // current room membership if the account has left the room since.
+  // fields:
+  // - `is_following` is false if the account has unfollowed.
+  // - `joined_at` identifies the room membership for which the row was written. If the account's current room
+  //   membership has a different `joined_at`, the account has left the room after the row was written.
   [[nodiscard]] std::optional<FollowerRow> find_follower(MessageId thread, AccountId account);
   // Returns, in order of account id, the thread's follower rows for the accounts above `after`. Includes the
   // rows of accounts that have unfollowed.
