@@ -3,14 +3,15 @@
 //
 //   watch TOKEN DESTINATION   adds a watch for TOKEN's account, which expects the messages to DESTINATION
 //   wait MESSAGES HEARTBEATS  waits until all watches are served, and have received a total of MESSAGES
-//                             messages since the start and HEARTBEATS heartbeats since this command. Then,
-//                             or after a minute at most, prints the totals as one line of JSON
+//                             messages since the start and HEARTBEATS heartbeats since this command. It
+//                             stops waiting after a minute. In both cases, it then prints the totals as one
+//                             line of JSON
 //
 // DESTINATION names a room or a recipient (see watcher.h). A watch is "served" if it is open and has received
 // a response.
 //
 // The times in the totals come from CLOCK_MONOTONIC, so another process can compare them with its own.
-// "first_message_ns" refers to the first message since the previous totals.
+// "first_message_ns" is the time at which the first message arrived after the previous totals were printed.
 #include <fmt/format.h>
 #include <poll.h>
 #include <unistd.h>

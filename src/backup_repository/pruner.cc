@@ -23,8 +23,9 @@ void keep_only_owned(std::vector<ListedBackup>& backups, const Ownership& owners
   std::set<base::ClusterId> owned(ownership.predecessors.begin(), ownership.predecessors.end());
   std::set<base::ClusterId> seen;
   for (const ListedBackup& backup : backups) {
-    // A predecessor counts as still running if its newest backup is later than `since_unix_s`. Its older
-    // backups are not consulted, because a wrong clock may have dated one of them in the future.
+    // A predecessor counts as still running if its newest backup is dated after `since_unix_s`. This cluster
+    // must then not prune its backups. The newest backup is the one with the highest log position. The dates
+    // of the other backups are ignored, because a wrong clock may have dated one of them in the future.
     const base::ClusterId& cluster_id = backup.summary->contents.cluster_id;
     if (seen.insert(cluster_id).second && creation_time_of(backup) > ownership.since_unix_s) {
       owned.erase(cluster_id);
@@ -37,7 +38,8 @@ void keep_only_owned(std::vector<ListedBackup>& backups, const Ownership& owners
 }
 
 // Puts the highest log position first, and keeps the order of backups with the same position. Every backup
-// must have a summary. std::stable_sort would make Clang 19 report a deprecated call inside libstdc++ 12.
+// must have a summary. The function sorts with a multimap, because std::stable_sort would make Clang 19
+// report a deprecated call inside libstdc++ 12.
 void sort_by_position(std::vector<ListedBackup>& backups) {
   std::multimap<std::uint64_t, ListedBackup, std::greater<>> by_position;
   for (ListedBackup& backup : backups) {
@@ -54,9 +56,10 @@ void sort_by_position(std::vector<ListedBackup>& backups) {
 //
 // A backup is misdated if it has a later time than a backup with a higher position. Either the clock was
 // ahead when the misdated backup was made, or the clock is behind now. The policy is therefore applied twice,
-// and a backup is kept if either pass keeps it. One pass leaves out the misdated backups, so that they
-// displace no others. The other pass includes them, so that a clock that is behind does not make all earlier
-// backups expire at once.
+// and a backup is kept if either pass keeps it.
+// - One pass leaves out the misdated backups, so that they displace no others.
+// - The other pass includes them. If the clock is far behind now, all earlier backups look misdated. Without
+//   this pass, they would all expire at once.
 std::vector<bool> select_kept_backups(const RetentionPolicy& policy,
                                       const std::vector<ListedBackup>& backups) {
   std::vector<std::int64_t> all_times;
@@ -96,9 +99,11 @@ void keep_backups_of_predecessors(const std::vector<ListedBackup>& backups, cons
   }
 }
 
-// Returns true for a data object that no backup refers to, and for the temporary file that an interrupted
-// write of a data object leaves behind if the repository is a folder. Files with other names are never
-// garbage.
+// Returns true in two cases:
+// - `name` is a data object that no backup refers to.
+// - `name` is the temporary file of a data object. If the repository is a folder, an interrupted write leaves
+//   such a file behind.
+// Files with other names are never garbage.
 bool is_garbage(const std::string& name, const std::set<ObjectId>& referenced) {
   const std::size_t mark = name.find(kUnfinishedFileMark);
   const auto id = parse_object_name(std::string_view(name).substr(0, mark));
@@ -130,7 +135,7 @@ Result<PruneResult> prune_backups(const Repository& repository, const RetentionP
     return result;
   }
   // A restore advances the log position, so a cluster's backups have higher positions than the backups of its
-  // predecessors, and come first in this order.
+  // predecessors, and this sort therefore puts them first.
   sort_by_position(*backups);
   std::vector<bool> is_kept = select_kept_backups(policy, *backups);
   keep_backups_of_predecessors(*backups, ownership, protection, is_kept);

@@ -1,10 +1,10 @@
 // Scrubber makes the local blob store agree with the state. It works in rounds. A round goes through all
 // buckets, a few at a time, and does the following for each group of buckets:
 //
-// 1. It gets the blobs that the state references, with a linearizable read.
+// 1. It asks the state which blobs are referenced, with a linearizable read.
 // 2. It deletes the blobs that are not referenced (rule 21).
-// 3. It verifies the contents of some blobs: all of them if that was requested, and otherwise those that are
-//    known to be damaged and, every 30 minutes, those of one bucket.
+// 3. It verifies the contents of the blobs that are known to be damaged. Every 30 minutes, it also verifies
+//    the blobs of one bucket. On request, it verifies all blobs.
 // 4. It fetches missing and damaged blobs from other nodes.
 //
 // The scrubber stores nothing across restarts. Passive. Used only on the blob thread.
@@ -25,7 +25,8 @@ class Scrubber {
   Scrubber(Store& store, Fetcher& fetcher, Environment& env) : store_(store), fetcher_(fetcher), env_(env) {}
 
   // Schedules a round. Call this when the store may no longer agree with the state. Until this method is
-  // first called, the scrubber runs only the rounds that are explicitly requested.
+  // first called, the scrubber starts no periodic rounds. It runs a round only on request, for example
+  // through request_round() or handle_request().
   void schedule_round();
   // Call this when a node connects or disconnects. A scheduled round then starts without the pause that
   // normally separates two rounds.
@@ -67,7 +68,8 @@ class Scrubber {
   struct Round {
     RoundNumber number;
     // The highest ScrubRequest::position that had been requested without `verifies_contents` when the round
-    // began. The round's report answers the requests of that kind with this position or a lower one.
+    // began. The round's report answers every request of that kind whose position is at most
+    // `check_position`.
     base::Position check_position;
     // Like `check_position`, but for the requests with `verifies_contents` set. It is none if no request of
     // that kind was waiting when the round began.
@@ -92,9 +94,9 @@ class Scrubber {
     }
   };
   // The progress of one kind of ScrubRequest: either those with `verifies_contents` set, or those without.
-  // Each request names a log position. `requested` is the highest position that was requested, and `finished`
-  // is the highest that a finished round has covered. `report` comes from the latest round that covered
-  // `finished`.
+  // Each request is identified by a log position. A round covers a position if the round began after that
+  // position was requested. `requested` is the highest position that was requested, and `finished` is the
+  // highest that a finished round has covered. `report` comes from the latest round that covered `finished`.
   struct RequestProgress {
     base::Position requested;
     base::Position finished;

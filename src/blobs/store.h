@@ -1,6 +1,6 @@
-// Store keeps a node's blobs on disk. It adds to BlobFiles what a node must remember about them: which are
-// damaged, which are being written, and which may be deleted. The store keeps no list of all blobs in memory,
-// and its constructor does not access the disk. Not thread-safe.
+// Store keeps a node's blobs on disk. It uses BlobFiles to access the files, and also remembers which blobs
+// are damaged, which are being written, and which may be deleted. The store keeps no list of all blobs in
+// memory, and its constructor does not access the disk. Not thread-safe.
 #pragma once
 
 #include <bitset>

@@ -103,8 +103,8 @@ ConnectResult Connection::connect(grpc::Channel& channel, std::chrono::steady_cl
   grpc_connectivity_state state = channel.GetState(true);
   // An earlier failure may be out of date, because the server may have come back during the channel's
   // backoff. So reconnect now. Only a successful reconnect changes the state: gRPC stays in TRANSIENT_FAILURE
-  // both during the attempt and after a failed one. Therefore wait only briefly. The channel keeps
-  // reconnecting in the background, so a later call can find it ready.
+  // both during the attempt and after a failed one. A failed attempt would thus not end the wait below, so
+  // wait only briefly. The channel keeps reconnecting in the background, so a later call can find it ready.
   if (state == GRPC_CHANNEL_TRANSIENT_FAILURE) {
     grpc::experimental::ChannelResetConnectionBackoff(&channel);
     const auto until = std::min<std::chrono::steady_clock::time_point>(

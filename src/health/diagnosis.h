@@ -13,8 +13,8 @@ namespace parley::health {
 // The subject of the findings that list copies of old data. A node without such copies has no finding.
 inline constexpr const char* kCopiesSubject = "copies";
 
-// The words by which findings refer to the place where the observations were made. The defaults suit a
-// command that runs on a node's machine.
+// Describes the node and the machine that made the observations. The texts of findings include these phrases.
+// The defaults suit a command that runs on a node's machine.
 struct Observer {
   std::string node = "the node on this machine";
   std::string machine = "this machine";
@@ -25,8 +25,8 @@ struct Observer {
 // node accepts writes.
 [[nodiscard]] std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is_writable,
                                             const Observer& observer = {});
-// Returns the finding for a node that is not a member of any cluster yet. `trouble` is the reason that its
-// status gives.
+// Returns the finding for a node that is not a member of any cluster yet. `trouble` is the explanation from
+// the node's status.
 [[nodiscard]] Finding diagnose_non_member(const std::string& trouble);
 // Returns the finding on whether any account is an admin. Call it only for a cluster that has at least one
 // account.

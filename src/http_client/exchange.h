@@ -43,9 +43,9 @@ class Exchange {
 
   // After a failure, returns the phase in which the exchange failed.
   [[nodiscard]] Phase phase() const { return phase_; }
-  // Describes the failure, if there was one. A response with neither a length nor chunks ends only when the
-  // connection closes, which also counts as a failure. status() and take_body() remain usable after a
-  // failure.
+  // Describes the failure, if there was one. If the connection closes before the exchange has ended, that
+  // counts as a failure. This holds even for a response with neither a length nor chunks, although such a
+  // response can end in no other way. status() and take_body() remain usable after a failure.
   [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
   [[nodiscard]] bool has_ended() const { return phase_ == Phase::complete || failure_.has_value(); }
 

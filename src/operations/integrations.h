@@ -31,8 +31,9 @@ struct IntegrationsSettings {
 
 class Integrations final : public service::IntegrationsApi {
  public:
-  // Sets handlers for direct requests, so construct this object before the tasks start. The first three
-  // arguments must outlive this object. Do not destroy it until `sender` has finished all requests.
+  // The constructor sets handlers for direct requests. ClusterAccess::set_handler() must be called before the
+  // node's background tasks start, so construct this object before then. The first three arguments must
+  // outlive this object. Do not destroy this object until `sender` has finished all requests.
   Integrations(ClusterAccess& cluster, ChatAccess& chat, outbound::ConcurrentSender& sender,
                IntegrationsSettings settings);
   ~Integrations() override { stop(); }
@@ -60,9 +61,9 @@ class Integrations final : public service::IntegrationsApi {
 
   [[nodiscard]] KeyStore& keys() { return keys_; }
   [[nodiscard]] service::DeliveryMetrics metrics() const { return monitor_.metrics(); }
-  // Requests the doctor's findings about delivery from the leader, because only the leader delivers. Blocks
-  // for up to a second. Sets only the response's `findings` field, which is empty if the leader does not
-  // respond.
+  // Asks the leader for the doctor's findings about delivery, because only the leader delivers pushes and
+  // webhook calls. Blocks for up to a second. Sets only the response's `findings` field, which is empty if
+  // the leader does not respond.
   [[nodiscard]] v1::GetHealthResponse findings();
   // See KeyStore::replace_if_unreadable(). Blocks.
   [[nodiscard]] base::Result<bool> replace_unreadable_keys() { return keys_.replace_if_unreadable(); }
@@ -85,8 +86,8 @@ class Integrations final : public service::IntegrationsApi {
   TestPushSender test_pushes_;
   std::unique_ptr<TaskThread> keys_thread_;
   CallWorkers key_workers_{"push-calls", 2, 1'024};
-  // list_deliveries() has its own threads. It takes 2 seconds while a node hangs, and must not delay the
-  // calls that `key_workers_` serves.
+  // list_deliveries() has its own threads. It sends a request to every other member, and waits up to 2
+  // seconds if a member hangs. That wait must not delay the calls that `key_workers_` serves.
   CallWorkers history_workers_{"history-calls", 2, 64};
 };
 

@@ -1,5 +1,5 @@
-// Tests which messages notify an account, when its quiet hours apply, and which words `send` takes for
-// mentions.
+// Tests which messages notify an account, when its quiet hours apply, and which words in a message the
+// command `parley send` treats as mentions.
 #include "cli/chat/notification_rules.h"
 
 #include <gmock/gmock.h>

@@ -122,7 +122,8 @@ TEST(CliText, StripsBomAndLineEndingFromPassword) {
 }
 
 // Older versions of the CLI took a trailing "\r" as part of the password, so an account's password may end in
-// one. If the password is rejected without the "\r", the CLI therefore retries with it.
+// "\r". If the input has a trailing "\r", the CLI first tries the password without that character. If the
+// server rejects the password, the CLI retries with the "\r" included.
 TEST(CliText, RetriesWrongPasswordWithItsCarriageReturn) {
   Script script;
   std::vector<std::string> tried;

@@ -1,5 +1,5 @@
-// Tests the admin socket in the data folder. Its clients act as the operator without a token, and network
-// clients never get these rights.
+// Tests the admin socket in the data folder. Its clients need no token, and have the operator's rights.
+// Network clients never get those rights.
 #include <gmock/gmock.h>
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,6 @@
-// ImportScene imports small Slack exports into a real state machine, and shows the result as its users see
-// it. The chat starts with the accounts ann and bob, to which the export's users U1 and U2 are linked.
+// ImportScene imports small Slack exports into a real state machine, and shows the resulting chat from a
+// user's point of view. The chat starts with the accounts ann and bob, to which the export's users U1 and U2
+// are linked.
 #pragma once
 
 #include <fmt/format.h>
@@ -12,7 +13,8 @@
 namespace parley::importer {
 
 // Returns the JSON of a Slack message that U2 sent at the Unix time `second`. Its text is "m" followed by
-// that number. `more` holds further members, each with a leading comma, and may override these defaults.
+// that number. `more` holds further JSON members, each with a leading comma. They may override the sender,
+// the time or the text.
 inline std::string slack_post(int second, const std::string& more = "") {
   return fmt::format(R"({{"user": "U2", "ts": "{0}", "text": "m{0}"{1}}})", second, more);
 }

@@ -245,8 +245,9 @@ TEST(CaRotationTest, WaitsForADeadMemberUntilItReturnsOrIsRemoved) {
   }
 }
 
-// A change of leader can undo a removal that is not committed. If the rotation had gone on without the node,
-// the node would be a member again, but would not trust the CA that the others use by then.
+// A change of leader can undo a node's removal if the removal is not committed yet. The node is then a member
+// again. If the rotation had gone on without that node in the meantime, the node would not trust the CA that
+// the others use by then.
 TEST(CaRotationTest, WaitsForAMemberUntilItsRemovalIsCommitted) {
   RotatingCluster cluster;
   ASSERT_TRUE(cluster.tasks[1]->start());

@@ -1,8 +1,9 @@
-// FakeCluster is an in-memory cluster for testing tasks. It gives each node a ClusterAccess, and lets a test
-// control the leader, the clock and failures. Every call completes at once on the caller's thread.
+// FakeCluster is an in-memory cluster for the tests of background tasks. It gives each node a ClusterAccess,
+// and lets a test control the leader, the clock and failures. Every call completes at once on the caller's
+// thread.
 //
-// Thread-safe. Peer request handlers and the callbacks of on_write() and on_ask() run without the lock, so
-// they may call the cluster.
+// Thread-safe. The handlers of direct requests and the callbacks of on_write() and on_ask() run while
+// FakeCluster's mutex is unlocked, so they may call the cluster.
 #pragma once
 
 #include <chrono>

@@ -208,8 +208,9 @@ TEST(Accounts, ListsByGlobInPages) {
   EXPECT_EQ(other_query.error().field, "page_token");
 }
 
-// Returns a serialized request of `method` that passes validation, which handlers do before they check the
-// token. The empty request is valid for every method that is not listed here.
+// Returns a valid request for `method`, serialized. Handlers validate a request before they check its token,
+// so an invalid request would never reach the token check. The empty request is valid for every method that
+// is not listed here.
 std::string well_formed_request_of(const std::string& method) {
   std::map<std::string, std::string> texts = {
       {"ChangePassword", "password: 'password one' new_password: 'password two'"},

@@ -1,6 +1,7 @@
 // Tests services on a three-node cluster inside one process. A node whose disk is too full for its state must
-// still let clients log in, read and send, even across a change of leader (rule 16, scenario J19). Also tests
-// session renewal during an upgrade, and groups and default rooms through a follower.
+// still let clients log in, read and send, even across a change of leader (rule 16, scenario J19). The file
+// also tests session renewal during an upgrade, and that calls for groups and default rooms work through a
+// follower.
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -196,8 +197,9 @@ TEST_F(ServiceCluster, SessionsAreRenewedOnceTheLastNodeIsUpgraded) {
   for (const std::uint32_t id : {1U, 2U}) {
     ASSERT_TRUE(wait_until([&] { return cluster_.node(id).status().newest_common_command_of_seen == 0; }));
     static_cast<void>(inbox(id, anna));
-    // Wait for a write, so that the check below is not too early. If the read had proposed a renewal, the
-    // renewal would precede this send in the log.
+    // The inbox() call above must not have renewed the session. If it had proposed a renewal, the renewal
+    // would precede the following send in the log. So once the send has finished, is_renewed() would see the
+    // renewal.
     send(id, anna, "one");
     EXPECT_FALSE(is_renewed(3, anna));
   }

@@ -1,6 +1,7 @@
 // Tests rollback detection in a hard case. A node's data folder is replaced by an old copy, and only one peer
-// has recorded that the node's log was longer. The restored node reaches a later term before it connects to
-// that peer (docs/protocol.md, rule 14).
+// has recorded that the node's log was longer. The restored node reaches a later term than the one in the
+// peer's record, and only then connects to that peer. In a later term, a shorter log alone does not prove a
+// rollback (docs/protocol.md, rule 14).
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -62,9 +63,9 @@ RollbackRoles restore_follower(SimulatedCluster& cluster) {
 }
 
 // Calls restore_follower() on 20 seeded clusters, and runs `scenario` once the restored node has learned the
-// new term. In some clusters, the new leader saves the length of the follower's log before restore_follower()
-// cuts the power. That leader detects the rollback at once, so the restored node never learns the new term.
-// Such clusters are skipped.
+// new term. In some clusters, the new leader saves its record of that node's log length before
+// restore_follower() cuts the power. That leader detects the rollback at once, so the restored node never
+// learns the new term. Such clusters are skipped.
 //
 // `scenario` must crash the new leader. Neither of the two remaining nodes then has the newest committed
 // entries, so they must not elect a leader.

@@ -20,9 +20,10 @@ struct S3Location {
 // Returns the server's URL as SCHEME://HOST[:PORT]. Text without a scheme means HTTPS.
 [[nodiscard]] std::expected<std::string, std::string> parse_s3_endpoint(std::string_view text);
 
-// Checks the region. If `text` is empty, takes the region from an endpoint whose host is s3.REGION.DOMAIN,
-// s3.dualstack.REGION.DOMAIN or s3-REGION.amazonaws.com, where REGION contains a hyphen and DOMAIN a dot.
-// For any other endpoint, an empty `text` means us-east-1, which servers without regions expect.
+// Returns the region named in `text`, or an error if that name is malformed. If `text` is empty, takes the
+// region from the host of `endpoint`. This works if the host is s3.REGION.DOMAIN, s3.dualstack.REGION.DOMAIN
+// or s3-REGION.amazonaws.com, where REGION contains a hyphen and DOMAIN contains a dot. For any other host,
+// an empty `text` means us-east-1, which servers without regions expect.
 [[nodiscard]] std::expected<std::string, std::string> parse_s3_region(std::string_view text,
                                                                       std::string_view endpoint);
 

@@ -83,8 +83,8 @@ std::vector<std::string_view> significant_lines(std::string_view text) {
   return lines;
 }
 
-// Returns each member whose value is a string as "NAME": "VALUE". S3 credentials contain neither JSON's
-// punctuation nor escapes, so splitting the text suffices.
+// Returns one line of the form "NAME": "VALUE" for each JSON member that has a string value. S3 credentials
+// contain neither JSON's punctuation nor escapes, so splitting the text suffices.
 std::vector<std::string_view> json_members_as_lines(std::string_view json) {
   std::vector<std::string_view> members = split_at("{}[],", json);
   std::ranges::transform(members, members.begin(), base::trimmed);

@@ -16,8 +16,8 @@ constexpr std::size_t kRowsPerItem = 2;
 constexpr std::size_t kRowsPerFollower = 2;
 
 // Creates the activity items for the unread mentions in a message from before format 5. If the message was
-// retracted, deletes its mention rows instead, because older formats kept them. Returns the number of rows
-// touched.
+// retracted, deletes its mention rows instead. Such rows still exist because, in older formats, a retraction
+// did not delete them. Returns the number of rows touched.
 std::size_t import_message(Store& store, const FormatLimits& limits, const MessageDetailRow& details) {
   const StoredMentions mentions = StoredMentions::decode(details.mentioned);
   const auto location = mentions.is_empty() ? std::nullopt : store.messages.location(details.message);

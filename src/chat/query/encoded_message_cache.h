@@ -2,9 +2,11 @@
 // (docs/state-machine.md, "The caches of readers"). It does not decide who may see a message: its caller
 // selects the messages.
 //
-// Three kinds of viewer need something other than the shared encoding. The author also gets the message's
-// request id, so the cache stores that id separately. An account that has reacted to the message, or that may
-// not see a message that it quotes, gets a newly built encoding.
+// Three kinds of viewer need something other than the shared encoding:
+// - The author also gets the message's request id, so the cache stores that id separately.
+// - An account that has reacted to the message gets a newly built encoding.
+// - If the message contains a quote, an account that may not see the quoted message also gets a newly built
+//   encoding.
 //
 // Private to src/chat. Not thread-safe.
 #pragma once

@@ -4,9 +4,9 @@
 // database index contains the sender. Without a cache, counting would therefore read one table row for each
 // unread message, up to the limit of 1,000 (kMaxUnreadCounted) in each room.
 //
-// This class caches the ids and senders of a room's newest messages. A room's messages are rarely erased and
-// never change their sender, so the cache stays valid from one read snapshot to the next. All members of the
-// room share the cache.
+// This class caches the ids and senders of a room's newest messages. A message never changes its sender, so
+// the cache stays valid from one read snapshot to the next. The cache is discarded when messages are erased,
+// which is rare. All members of the room share the cache.
 //
 // Each Reader has two RoomUnreadCounters: one for the messages that appear in a room itself (kRoomLane), and
 // one for thread-only replies (kThreadLane).

@@ -51,8 +51,9 @@ class SearchIndex {
   // Brings the index closer to the read snapshot of `reader`. One call takes a few tens of milliseconds.
   [[nodiscard]] base::Result<Progress> advance(Reader& reader, Scope scope = Scope::everything);
 
-  // Makes the following calls of advance() compare every indexed message with the state. This removes the
-  // messages and file names from the index that were deleted without an event, for example by a Sweep.
+  // Makes later calls of advance() compare every indexed message with the state. Some messages and file names
+  // are deleted from the state without an event, for example by a Sweep. The comparison removes them from the
+  // index.
   void begin_recheck();
 
   // Whether the file still contains words that advance() has removed from the search results. Returns false
@@ -63,9 +64,10 @@ class SearchIndex {
   // true if the caller should call again, because later shards still have words to erase.
   [[nodiscard]] base::Result<bool> purge_step();
 
-  // Returns the matches that `caller` may see, newest first. Finds only messages that are already indexed.
-  // If `page_time` runs out, returns the hits so far (possibly none) and a page token to continue the search.
-  // Each call checks at least one candidate or shard first, so following the tokens cannot loop forever.
+  // Returns the matches that `caller` may see, newest first. Finds only messages that are already indexed. If
+  // `page_time` runs out, returns the hits so far (possibly none) and a page token to continue the search.
+  // Each call examines at least one candidate or shard before it checks the time. Every page thus makes
+  // progress, and following the tokens cannot loop forever.
   [[nodiscard]] base::Result<Page<SearchHit>> find(Reader& reader, AccountId caller, const SearchQuery& query,
                                                    const PageRequest& page,
                                                    std::chrono::milliseconds page_time = kPageTime);
@@ -87,8 +89,9 @@ class SearchIndex {
   const std::string path_;
   const std::size_t shard_bytes_;
   std::unique_ptr<IndexFile> file_;
-  // How far the comparison that begin_recheck() started has progressed. It runs from the newest message to
-  // the oldest, so messages with a lower id have not been compared yet. Zero while no comparison is running.
+  // The progress of the comparison that begin_recheck() started: the messages with an id below this value
+  // have not been compared yet. The comparison runs from the newest message to the oldest. Zero while no
+  // comparison is running.
   MessageId recheck_below_;
 };
 

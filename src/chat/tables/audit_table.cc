@@ -6,7 +6,7 @@ namespace parley::chat {
 namespace {
 
 // Each category of the audit log has its own size limit, so that a flood of logins or failed logins cannot
-// push out the record of what admins did. The SQL column is called `shelf`.
+// push out the record of what admins did. The category is stored in the SQL column `shelf`.
 enum class AuditCategory : std::uint8_t { admins = 1, users = 2, failed_logins = 3 };
 
 AuditCategory audit_category_of(const AuditEntry& entry) {
@@ -32,16 +32,17 @@ AuditCategory audit_category_of(const AuditEntry& entry) {
   }
 }
 
-// The column `subject` holds the id of an account or of a room. Both ids are log positions, so an id never
-// belongs to both.
+// The column `subject` holds the id of an account or of a room. Each id is the log position of the entry that
+// created the account or room, so an account and a room never have the same id.
 std::uint64_t subject_column_of(const AuditEntry& entry) {
   return entry.room.is_none() ? entry.subject.value() : entry.room.value();
 }
 
-// Reading a row copies the column `link` into both `entry.link` and `entry.object`. This function clears the
-// copies that do not apply. A link's id belongs in `entry.link`. The id of a bot's token or hook, and the
-// period in days of `set_retention`, belong in `entry.object`. The id of a bot's room belongs in neither,
-// because the query has already put it into `entry.room`.
+// The column `link` holds different kinds of value, depending on the entry's action. Reading a row copies the
+// column into both `entry.link` and `entry.object`. This function clears the copies that do not apply:
+// - The id of an invitation link or a password reset link belongs in `entry.link`.
+// - The id of a bot's token or hook belongs in `entry.object`. So does the period in days of `set_retention`.
+// - The id of a bot's room belongs in neither, because the query has already put it into `entry.room`.
 void interpret_link_column(AuditEntry& entry) {
   const bool is_about_bot = entry.action >= AuditAction::created_bot;
   if (is_about_bot) {

@@ -17,8 +17,8 @@ namespace parley::chat {
 
 class LaneCache {
  public:
-  // Returns the lane's highest id below `bound`, or none if the lane has no such message. Returns nullopt if
-  // the answer is not cached.
+  // Returns the lane's highest id below `bound`, or the id zero (none) if the lane has no such message.
+  // Returns nullopt if the answer is not cached.
   [[nodiscard]] std::optional<MessageId> last_below(ConversationId conversation, Lane lane, MessageId bound);
   // Call this after last_below() has returned nullopt, with SQLite's answer as `found`. The answer is cached
   // only if that leaves no gap in the lane's cached ids.

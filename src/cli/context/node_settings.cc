@@ -52,8 +52,9 @@ std::string trailing_comment(const std::string& line) {
   return {};
 }
 
-// Returns the index of the line with the commented-out example for `key`. `table` is the parsed file. A line
-// inside a multi-line string may look like an example, but is not a comment.
+// Returns the index of the line with the commented-out example for `key`. A line inside a multi-line string
+// may look like an example, but is not a comment. The function skips such lines, which it recognizes with the
+// help of `table`, the parsed file.
 std::optional<std::size_t> find_example_line(const std::vector<std::string>& lines, const toml::table& table,
                                              const std::string& key) {
   const std::string start = "#" + key + " = ";

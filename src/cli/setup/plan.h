@@ -35,8 +35,8 @@ struct Plan {
   SettingValues files;     // The contents of the files to write, by path.
   bool creates_backup_key = false;
 
-  // Why the chat uses a certificate from the cluster's CA instead of ACME, for the summary. Empty if ACME is
-  // on, or if setup has no particular reason to report.
+  // The reason why the chat uses a certificate from the cluster's CA instead of ACME. Setup prints this
+  // reason in its final summary. Empty if ACME is on, or if there is no particular reason.
   std::string why_private_ca;
   std::vector<Warning> warnings;
 
@@ -45,8 +45,8 @@ struct Plan {
   }
 };
 
-// Decides which changes carry out `request` on `machine`. Fails if the request would harm what is on the
-// machine, or contradicts itself.
+// Returns the changes that are needed to carry out `request` on `machine`. Fails if the request contradicts
+// itself, or would harm something that already exists on the machine.
 [[nodiscard]] base::Result<Plan> make_plan(const Request& request, const Machine& machine);
 
 // Returns the address in a setting such as `http`. A wildcard host, which listens on all addresses, is

@@ -56,7 +56,8 @@ class PeerTransport : public node::Transport {
   // Applies a change of the certificate manager's CAs to the open connections. Closes the inbound ones whose
   // other end has a certificate from a CA that is no longer trusted. Replaces each outgoing connection that
   // uses outdated certificates with a new one (see PeerLink::renew_connection()). Returns true if no
-  // connection is left to replace; call it again until then. Waits for the network thread.
+  // connection is left to replace. Call this method repeatedly until it returns true. Each call blocks while
+  // the network thread does this work.
   [[nodiscard]] bool renew_connections();
 
   void start(node::Hello hello, node::PeerHandler& handler) override;

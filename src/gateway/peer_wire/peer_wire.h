@@ -39,8 +39,9 @@ class PeerWire {
   virtual void send(std::string frame) = 0;
   // Returns true if so much is queued that the owner should send no more until on_writable().
   [[nodiscard]] virtual bool is_full() const = 0;
-  // Raises the size limit for incoming frames to the normal maximum. The end that was dialled calls this once
-  // it has accepted the peer's Hello.
+  // Raises the size limit for incoming frames to the normal maximum. Until then, a lower limit may apply,
+  // which suffices for a Hello. The end that was dialled calls this method after it has accepted the peer's
+  // Hello.
   virtual void allow_large_frames() = 0;
   // Returns false if the connection uses TLS and the other end's certificate does not name this node id.
   [[nodiscard]] virtual bool certificate_allows(base::NodeId /*node*/) const { return true; }

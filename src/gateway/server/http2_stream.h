@@ -108,8 +108,8 @@ class Http2Stream final : public Exchange, public std::enable_shared_from_this<H
   bool is_head_request_ = false;  // True for a HEAD request, whose response has no body.
   bool has_duplicate_header_ = false;
   bool is_request_complete_ = false;
-  // True while the stream has no output, and nghttp2 has therefore stopped asking for data. wake() resumes
-  // it.
+  // True while the stream has no output, and nghttp2 has therefore stopped asking for data. wake() makes
+  // nghttp2 ask again.
   bool is_deferred_ = false;
   OutputQueue out_;
   Fields trailers_;

@@ -23,9 +23,9 @@ std::string_view take_character(std::string_view& text) {
 }
 
 // Converts `wanted` to a valid room name of at most `max_chars` characters, or returns `fallback` if that
-// fails. Account names pass through this function too. The caller must already have restricted their
-// characters with to_account_characters(), because the rules for room names allow more characters. Those
-// rules accept every valid account name.
+// fails. The function is also used for account names, because every valid account name is a valid room name.
+// Room names allow more characters, though, so the caller must first apply to_account_characters() to an
+// account name.
 chat::NormalizedName to_valid_name(std::string_view wanted, std::size_t max_chars,
                                    const std::string& fallback) {
   return chat::check_room_name(base::utf8_prefix(to_one_line(wanted), max_chars))

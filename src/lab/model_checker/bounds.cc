@@ -15,9 +15,10 @@ struct NumericBound {
   std::uint32_t max = 0;
 };
 
-// The allowed range of each numeric bound. The maximums keep every term and index within a byte, and every
-// log shorter than the core's window of appends in flight. In practice, a search usually runs out of memory
-// at much smaller values.
+// The allowed range of each numeric bound. The maximums ensure that every term and index fits in a byte,
+// which is how the model checker stores them. They also keep every log too short to fill the core's window of
+// appends in flight, so the model checker can ignore that window. In practice, a search usually runs out of
+// memory at much smaller values.
 constexpr std::array kNumericBounds{
     NumericBound{"terms", &Bounds::terms, 1, kMaxTerms},
     NumericBound{"commands", &Bounds::commands, 0, 8},

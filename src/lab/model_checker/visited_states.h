@@ -2,9 +2,11 @@
 // It compares whole states and not just their hashes, so a collision cannot hide a state. Not thread-safe.
 //
 // The search may skip a state B if a known state A *subsumes* it, because every path from B is then also a
-// path from A. A subsumes B if both have the same node states and History (see safety.h), A has all the
-// messages of B, and A has at least as much left of each count in its Budget (the commands, crashes and other
-// steps that the bounds still allow).
+// path from A. A subsumes B if all of the following hold:
+// - A and B have the same node states and History (see safety.h).
+// - A has all the messages of B.
+// - Each number in A's Budget is at least as high as in B's. A Budget says how many commands, crashes and
+//   other steps the bounds still allow.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -30,15 +32,16 @@ class VisitedStates {
   VisitedStates(const MessageTable& messages, bool use_subsumption);
 
   // Records a state that was reached from `parent` by `step`, and returns its new id. Returns nullopt if the
-  // state is known already, or if a state in `lists_` subsumes it. For the initial state, `parent` is
-  // StateId::none.
+  // state is known already, or if it is subsumed by one of the known states that are kept for this check (see
+  // `lists_` below). For the initial state, `parent` is StateId::none.
   [[nodiscard]] std::optional<StateId> add(const CanonicalState& state, const Budget& budget, StateId parent,
                                            const Step& step);
 
   // Call this before adding the states of the next depth.
   void start_next_depth() { first_at_depth_ = static_cast<StateId>(origins_.size()); }
-  // Returns true if add() found that a later state at the same depth subsumes this one, which therefore needs
-  // no expansion. A deeper state does not count, because the paths through it are longer.
+  // Returns true if the state `id` is subsumed by a state that was added after it, at the same depth. The
+  // search then need not expand `id`. A subsuming state at a greater depth does not count, because the paths
+  // through that state are longer, and the search must find a shortest path to a violation.
   [[nodiscard]] bool is_superseded(StateId id) const { return superseded_[std::to_underlying(id)]; }
 
   [[nodiscard]] std::vector<Step> path_to(StateId id) const;
@@ -49,8 +52,8 @@ class VisitedStates {
     StateId parent = StateId::none;
     Step step;
   };
-  // One state in a list of `lists_`. All states in a list share a CanonicalState::Key, so this holds only the
-  // parts in which they differ.
+  // An element of one of the lists in `lists_`. It describes one state. All states in a list share a
+  // CanonicalState::Key, so this struct stores only the parts in which they differ.
   struct Listed {
     PerNode<std::uint32_t> signatures{};  // The inboxes' Bloom filters, copied to avoid cache misses.
     PerNode<MessageSetId> inboxes{};

@@ -14,11 +14,13 @@
 namespace parley::lab {
 namespace {
 
-// A run is stopped if it makes no progress, which means that no step begins and no request finishes.
-// kMaxActionsWithoutProgress limits the actions that the EventQueue runs without progress, and catches a
-// protocol whose timers loop without delay. kMaxRequestTime limits the virtual time without progress while
-// the simulator waits for the users' requests, and catches a client that never responds. kStormMessages
-// limits the messages without progress.
+// A run is stopped if it makes no progress, which means that no step begins and no request finishes. Three
+// limits apply to a period without progress:
+// - kMaxActionsWithoutProgress limits the actions that the EventQueue runs. It catches a protocol whose
+//   timers loop without delay.
+// - kMaxRequestTime limits the virtual time for which the simulator waits for the users' requests. It catches
+//   a client that never responds.
+// - kStormMessages (run_record.h) limits the messages that are sent.
 constexpr std::size_t kMaxActionsWithoutProgress = 100'000;
 constexpr Duration kMaxRequestTime{60'000};
 

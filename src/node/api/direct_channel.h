@@ -39,8 +39,8 @@ struct DirectMessage {
 class DirectReceiver {
  public:
   virtual ~DirectReceiver() = default;
-  // Called for each incoming message. `from` is the node at the other end of the connection. It is a current
-  // member, in the incarnation that this node's configuration names.
+  // Called for each incoming message. `from` is the node at the other end of the connection. That node is a
+  // current member, and has the incarnation that is listed in this node's configuration.
   virtual void on_message(base::NodeId from, DirectMessage message) = 0;
   // Called when the connection to `peer` is lost. Messages that were sent to `peer` before this call may have
   // been lost too.

@@ -1,5 +1,6 @@
-// LiveStateFile records which file in the data folder holds the node's current state. The file changes when a
-// snapshot is installed. Readers open the file here, and reopen it whenever generation() changes.
+// LiveStateFile records which file in the data folder holds the node's current state. When a snapshot is
+// installed, a different file becomes the current one. Readers open the current file through this class, and
+// do so again whenever generation() changes.
 //
 // Thread-safe. Only the apply thread calls the methods that are not const.
 #pragma once

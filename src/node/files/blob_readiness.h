@@ -13,8 +13,9 @@
 namespace parley::node {
 
 // If more than this time has passed since a node's state was last known to be current, the node may have
-// missed uploads. The limit is longer than a normal election, so that a failover takes no node out of
-// service, and shorter than the time after which a silent voter is demoted.
+// missed uploads. The node then does not report ready until it has caught up with blobs. The limit is longer
+// than a normal election, so that a failover takes no node out of service. It is shorter than the time after
+// which a silent voter is demoted.
 inline constexpr std::chrono::milliseconds kMaxAbsence{5'000};
 
 // A node must catch up with blobs even if its state refers to no file, because the chat's first upload may

@@ -49,8 +49,9 @@ chat::StateOptions next_state_options(const DataFolder& folder, const std::strin
 
 std::expected<void, std::string> become_new_cluster(wal::FileSystem& files, DataFolder& folder,
                                                     const std::string& path, base::NodeId id) {
-  // The new term must be higher than every term in the old cluster's durable positions. Otherwise rollback
-  // detection could conclude that this node has lost entries.
+  // The new term must be higher than every term in the old cluster's durable positions. Rollback detection
+  // concludes that a node has lost entries if the node's term is earlier than the term in its durable
+  // position. With a lower term, that could happen to this node.
   raft::Term term = folder.recovered.log.hard_state.term;
   for (const raft::DurablePosition& durable : folder.recovered.peer_positions) {
     term = std::max(term, durable.term);

@@ -32,11 +32,12 @@ class LogWriteQueue {
   explicit LogWriteQueue(wal::Log& log) : log_(log) {}
 
   // Appends `jobs` to the queue and executes as many jobs as possible. Returns the `number` of the last
-  // raft::StorageBatch that this call stored, if any. After an error, the log must not be used again.
+  // raft::StorageBatch that this call stored, if any. If this method returns an error, the log must not be
+  // used again. A transient error, such as a full disk, is not returned (see blocked_by()).
   [[nodiscard]] wal::DiskResult<std::optional<std::uint64_t>> run(std::vector<LogJob> jobs);
 
-  // Returns the error that blocks the queue, if any. Calling run() with an empty list retries the blocked
-  // jobs.
+  // Returns the transient error that blocks the queue, if any. Calling run() with an empty list retries the
+  // blocked jobs.
   [[nodiscard]] const std::optional<wal::DiskError>& blocked_by() const { return blocked_by_; }
 
   // Returns true if compacted segments may be waiting to be deleted.

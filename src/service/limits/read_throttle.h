@@ -42,8 +42,8 @@ class ReadThrottle : public std::enable_shared_from_this<ReadThrottle> {
     Permit(const Permit&) = delete;
     Permit& operator=(const Permit&) = delete;
 
-    // Ends the read and starts waiting reads on the calling thread. `query_time` is empty if the query did
-    // not run.
+    // Ends the read. If other reads were waiting and may now run, this method starts them on the calling
+    // thread. `query_time` is empty if the ended read's query did not run.
     void release(std::optional<std::chrono::nanoseconds> query_time);
 
    private:

@@ -11,10 +11,11 @@
 //   responses and another 20 KiB that are being written to its socket.
 // - 2 KiB for each stream (1 KiB queued and 1 KiB being written). A stream may always hold this much, so that
 //   heartbeats and short events still reach the clients that keep reading.
-// - Another `max_bytes` for writes, plus the responses to the writes in progress when this limit is reached.
+// - Another `max_bytes` for the responses to writes. Writes that are already in progress when this limit is
+//   reached still get their responses, which come on top.
 //
-// A ResponseCharge travels with the bytes that it accounts for, and releases them when they have been written
-// or discarded. ResponseBudget is thread-safe, and its charges keep it alive.
+// A ResponseCharge travels with the bytes that it accounts for, and returns their share to the budget when
+// they have been written or discarded. ResponseBudget is thread-safe, and its charges keep it alive.
 #pragma once
 
 #include <algorithm>
@@ -97,9 +98,10 @@ class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
     return charged;
   }
 
-  // Charges a response for a stream whose queue already has `held_bytes`. Returns nullopt if it does not fit.
-  // `shared_bytes` is the size of a further part of the response, which other streams share. That part is not
-  // charged here, but counts towards what this stream holds.
+  // Charges a response that is about to enter a stream's queue. The queue already holds `held_bytes`. Returns
+  // nullopt if the response does not fit, in which case the caller cuts off the stream. A response may have a
+  // further part that it shares with other streams, and `shared_bytes` is the size of that part. The shared
+  // part is not charged here, but counts towards what this stream holds.
   //
   // The response fits if the stream's new total is within at least one of these limits:
   // - kGuaranteedStreamBytes.
@@ -191,8 +193,8 @@ void ResponseCharge::release() {
   }
 }
 
-// A serialized response with its charge, which is the share of the response budget that it occupies. It
-// converts implicitly to and from a plain string, which has no charge.
+// A serialized response with its charge, which is the response's share of the response budget. An
+// EncodedResponse converts implicitly to and from a plain string, which has no charge.
 struct EncodedResponse {
   // NOLINTNEXTLINE(google-explicit-constructor)
   EncodedResponse(std::string initial_bytes, ResponseCharge initial_charge = {})

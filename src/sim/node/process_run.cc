@@ -434,9 +434,9 @@ void SimulatedNode::ProcessRun::check_committed_state() {
   }
   if (const auto seen = hash_reader_.read()) {
     context_.history.on_state_committed(self_.id, seen->applied, seen->hash);
-    // Compaction deletes log entries up to the position that the node reports as committed to its state, so
-    // the state file must have reached that position. The file may be further ahead, if a sync failed after a
-    // commit.
+    // Readers expect to see all entries up to the position that the node reports as committed to its state,
+    // so the state file must have reached that position. The file may be further ahead: if a sync fails after
+    // a commit, the file has the commit, but the node has not reported it.
     if (seen->applied.value() < committed) {
       context_.history.report_violation(fmt::format(
           "node {} reports its state as committed up to position {}, but the file is at position {}",

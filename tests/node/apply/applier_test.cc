@@ -151,8 +151,8 @@ class ApplierTest : public ::testing::Test {
       state = std::move(*opened);
     }
     ports_.published = base::Position(received);
-    // The delay exceeds the second by which commit() advances the time. Otherwise commit() would at once
-    // reopen a state that has just failed.
+    // commit() advances the time by one second, so this delay must be longer than that. Otherwise commit()
+    // would at once reopen a state that has just failed.
     limits_.first_reopen_delay = std::chrono::seconds(10);
     applier_.emplace(std::move(state), "it is not there", file_, limits_, base::Position(received), ports_,
                      progress_, freshness_, std::chrono::steady_clock::now());
@@ -165,8 +165,10 @@ class ApplierTest : public ::testing::Test {
     items.back().writer = std::move(writer);
     applier_->apply(std::move(items), std::chrono::steady_clock::now());
   }
-  // These three run the Applier's pending work. commit() passes a time at which the open transaction is due,
-  // reopen() a time at which a failed state is due to be reopened, and idle() the current time.
+  // These three helpers run the Applier's pending work, each with a different value for the current time:
+  // - commit() uses a time at which the open transaction is due to be committed.
+  // - reopen() uses a time at which a failed state is due to be reopened.
+  // - idle() uses the real time.
   void commit() { applier_->run_pending_work(std::chrono::steady_clock::now() + std::chrono::seconds(1)); }
   void reopen() { applier_->run_pending_work(std::chrono::steady_clock::now() + std::chrono::hours(1)); }
   void idle() { applier_->run_pending_work(std::chrono::steady_clock::now()); }
@@ -292,8 +294,9 @@ TEST_F(ApplierTest, ShutdownDoesNotWaitForReplayToFinish) {
       << "the next process run continues from this position";
 }
 
-// A transaction writes each changed page only once, so long transactions are cheaper. A read forces a commit
-// before the time limit, because readers see only committed rows.
+// A transaction writes each changed page only once, so long transactions are cheaper. The Applier therefore
+// keeps a transaction open for up to `max_transaction_age`. If a read arrives, the Applier must commit
+// earlier, because readers see only committed rows.
 TEST_F(ApplierTest, KeepsTransactionOpenUntilTimeLimitOrRead) {
   limits_.max_transaction_age = 1s;
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
@@ -315,9 +318,10 @@ TEST_F(ApplierTest, KeepsTransactionOpenUntilTimeLimitOrRead) {
   EXPECT_EQ(stale_read_min_position(), 11U) << "a stale read requires the applied position";
 }
 
-// A stale read reports how long ago the state was known to be current. Here the state reaches entry 100, is
-// lost, and is rebuilt only up to entry 60. A read of the rebuilt state would claim to be as fresh as the
-// lost state, so stale reads must still require position 100.
+// A stale read reports how long ago the state was known to be current. The node keeps that time in memory, so
+// the time survives the loss of the state. Here the state reaches entry 100, is lost, and is rebuilt only up
+// to entry 60. A read of the rebuilt state would claim to be as fresh as the lost state, so stale reads must
+// still require position 100.
 TEST_F(ApplierTest, StaleReadOfRebuiltStateRequiresPreviouslyCommittedPosition) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, 100);
@@ -359,10 +363,10 @@ TEST_F(ApplierTest, RestoredStateCatchesUpWithoutPublishingEventsTwice) {
   EXPECT_EQ(ports_.event_positions, each_once);
 }
 
-// A transaction can reach its entry limit in the middle of a batch. Suppose that the transaction holds an
-// account's logout, followed by a message to that account. If the commit came before the events were
-// published, a watch of the logged-out session would still be open, and could replay the message from the
-// state.
+// A transaction can reach its entry limit in the middle of a batch. Even then, the Applier must publish the
+// transaction's events before it commits. Suppose that the transaction holds an account's logout, followed by
+// a message to that account. The logout's event is what closes the session's watches. If the commit came
+// first, such a watch would still be open, and could replay the message from the state.
 TEST_F(ApplierTest, PublishesEventsBeforeCommittingFullTransaction) {
   limits_.max_transaction_entries = 8;
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
@@ -384,7 +388,8 @@ TEST_F(ApplierTest, RejectsExpiredStaleRead) {
 }
 
 // A state that was installed from a snapshot can be ahead of the entries that arrive. The Applier has no
-// result for an entry that the state already contains, so it returns the write to be retried.
+// result for an entry that the state already contains, so it cannot answer a write that waits for that entry.
+// It hands the write back for a retry instead.
 TEST_F(ApplierTest, ReturnsWriteWhoseEntryIsAlreadyInState) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, 10);
@@ -423,8 +428,9 @@ TEST_F(ApplierTest, DivergedStateStaysUnusedUntilReplaced) {
   EXPECT_THAT(ports_.failure_reason, IsEmpty());
 }
 
-// This node installs a snapshot, and hashes the new state for a later comparison. Only then do the other
-// nodes' hashes for the earlier comparison arrive, and show that the old state had diverged.
+// The log has two comparisons of state hashes. This node hashes its state for the first comparison, installs
+// a snapshot, and hashes the new state for the second comparison. Only then do the other nodes' hashes for
+// the first comparison arrive, and show that the old state had diverged.
 TEST_F(ApplierTest, LateVerdictOnReplacedStateDoesNotDiscardNewState) {
   append(chat::CompareStates{});
   append(chat::CompareStates{});
@@ -489,9 +495,10 @@ TEST_F(ApplierTest, RecomputesStateHashAfterOlderReleaseWroteState) {
   EXPECT_TRUE((*chat::StateMachine::open(options_))->hash().has_value());
 }
 
-// A probe is a read barrier without reads, which only updates the age of stale reads. While the state lags,
-// the applier keeps only the oldest and the newest waiting probe. It thus drops probes 2 and 3 here, so
-// applying entry 3 does not update the age.
+// A probe is a read barrier without reads. Once the state reaches the probe's position, the probe updates the
+// age that stale reads report. While the state lags, the applier keeps only the oldest and the newest waiting
+// probe. Here, probes 1 to 4 wait for entries 1 to 4. The applier drops probes 2 and 3, so applying entry 3
+// does not update the age.
 TEST_F(ApplierTest, KeepsOnlyOldestAndNewestProbeWhileStateLags) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   for (int probe = 1; probe <= 4; ++probe) {
@@ -507,9 +514,9 @@ TEST_F(ApplierTest, KeepsOnlyOldestAndNewestProbeWhileStateLags) {
   }
 }
 
-// A copy of the state advances only between transactions, so during a copy the Applier commits early.
-// Frequent commits would slow a busy node, so the Applier first waits 250 microseconds for each entry in the
-// transaction.
+// The Applier can copy the state's pages only between transactions, so it commits early while a copy is being
+// made. Frequent commits would slow a busy node, so the Applier delays each such commit. The delay is 250
+// microseconds times the number of entries in the transaction.
 TEST_F(ApplierTest, CopyOfStateCommitsOpenTransactionAfterDelayForEachEntry) {
   limits_.max_transaction_age = 1s;
   start(true, 0);
@@ -658,8 +665,9 @@ TEST_F(BackupCopyTest, CancelledCopyIsRemovedAndOtherErrorsAreNotRetried) {
   expect_backup_succeeds();
 }
 
-// If the data disk is full, a scheduled backup to a folder deletes expired backups, because that folder may
-// be on the same disk. A failed copy must therefore report whether a full disk was the cause.
+// A backup begins by copying the state. If that copy fails, the error must say whether the data disk was
+// full. A scheduled backup to a folder reacts to a full data disk by deleting expired backups, because the
+// folder may be on that same disk.
 TEST_F(BackupCopyTest, ReportsAFullDiskWhetherACheckOrAFailedWriteFindsIt) {
   after_request_ = [this] { finish_running_copy(); };
   ports_.space_error = "not enough disk space";

@@ -343,8 +343,9 @@ TEST_F(WriteForwarderTest, IgnoresReplyMeantForEarlierProcessRun) {
 }
 
 // The verdict `request_id_ahead` means that the request id's timestamp is in the future. That refusal is not
-// final, because another attempt with the same id can get a different verdict. So if an earlier attempt may
-// still be executed, the write's outcome must be reported as unknown.
+// final: an attempt with the same id can succeed if it is applied later, when the clock has caught up with
+// the timestamp. So if an earlier attempt may still be executed, the write's outcome must be reported as
+// unknown.
 TEST_F(WriteForwarderTest, RequestIdAheadIsUnknownIfEarlierAttemptMayHaveHappened) {
   chat::CommandResult ahead = result(7);
   ahead.verdict = chat::Verdict::request_id_ahead;
