@@ -32,8 +32,8 @@ inline constexpr int kUsageExitCode = 2;
 // demands. Prints nothing for ParseAction::run.
 void print_outcome(const ParsedCommandLine& parsed);
 
-// Calls `run` if the command line is valid, and returns its result. Otherwise calls print_outcome(), and
-// returns 0 for --help and --version, or kUsageExitCode for an error.
+// Parses the command line. For --help and --version, calls print_outcome() and returns 0. For a usage error,
+// calls print_outcome() and returns kUsageExitCode. Otherwise calls `run` and returns its result.
 [[nodiscard]] int run_program(const Command& program, int argc, char** argv,
                               const std::function<int(const ParsedCommandLine&)>& run);
 

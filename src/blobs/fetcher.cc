@@ -49,8 +49,9 @@ void Fetcher::on_fetch_response(base::NodeId from, CorrelationId correlation_id,
       writes_.add(blob, [](PutResult) {});
       finished.done(Fetched{blob.data});
     } else {
-      // Bypass the write queue's limit, which is safe because the scrubber fetches few blobs at a time. If
-      // the write were refused, the node could report ready while it still lacks the blob (rule 22).
+      // This fetch is for a round of the scrubber. If the write queue refused the blob, the node could report
+      // ready while it still lacks the blob (rule 22). So bypass the queue's limit. Doing so is safe, because
+      // the scrubber fetches few blobs at a time.
       writes_.add_beyond_limit(blob, [blob, done = std::move(finished.done)](PutResult put_result) mutable {
         done(Fetched{blob.data, put_result == PutResult::on_disk});
       });

@@ -204,7 +204,8 @@ UntypedOutcome Client::Impl::write(Message& request, Message& response, const Ca
       return {};
     }
     // A wrong password ends a login even if an earlier attempt's outcome is unknown. That attempt had the
-    // same password, and each further attempt would count towards the login rate limit.
+    // same password, so it is treated as refused too. Each further attempt would only count towards the login
+    // rate limit.
     if (request.GetDescriptor() == v1::LogInRequest::descriptor() &&
         failure->error.reason == "WRONG_NAME_OR_PASSWORD") {
       return Refused{failure->error};

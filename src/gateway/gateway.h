@@ -3,7 +3,7 @@
 // Every address offers the same services, except for the redirect port.
 //
 // Connections are handled on the network thread. One other thread calls listen(), serve() and stop(). The
-// gateway must be stopped before the service is destroyed.
+// gateway must be stopped before the service::Service that was passed to serve() is destroyed.
 #pragma once
 
 #include <chrono>

@@ -19,8 +19,9 @@ enum class MemberState : std::uint8_t {
   // The node at the member's address has no data of this cluster, and accepts no writes. For example, the
   // node has been wiped.
   without_our_data,
-  // The node at the member's address accepts writes for another cluster. That cluster may be this chat after
-  // an earlier recovery, in which case a second recovery would split the chat.
+  // The node at the member's address accepts writes for another cluster. An earlier recovery of this chat may
+  // have created that cluster. A second recovery would then leave two clusters that accept writes for one
+  // chat.
   in_other_writable_cluster,
   // The member responds on its peer port or client port, but its cluster id could not be read from its
   // metrics. For example, a firewall blocks the client port, or the member runs a release before 0.1.3, whose

@@ -42,8 +42,10 @@ int select_acme_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned ch
 }
 
 // Makes the client certificate optional if the client offers the join protocol. After a HelloRetryRequest,
-// OpenSSL may call this function again with a different list, or not call it again. A connection's rights
-// must therefore depend only on the certificate that it finally presented, never on the selected protocol.
+// OpenSSL may call this function again with a different list of protocols, or not call it again. The
+// certificate stays optional in both cases, even if the join protocol is not selected in the end. A
+// connection's rights must therefore depend only on the certificate that it finally presented, never on the
+// selected protocol.
 int select_join_protocol(SSL* ssl, const unsigned char** chosen, unsigned char* size,
                          const unsigned char* offered, unsigned offered_size, void* /*user_data*/) {
   if (!select_protocol(kJoinProtocol, view_of(offered, offered_size), chosen, size)) {

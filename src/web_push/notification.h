@@ -36,8 +36,9 @@ enum class SizeLimit : std::uint8_t {
   return limit == SizeLimit::normal ? 2'743 : 1'024;
 }
 
-// Returns JSON that fits `limit` once it is encrypted. Shortened text ends with an ellipsis after a whole
-// code point. Fails if the title is blank, or if `navigate` or `tag` is invalid, whatever the limit.
+// Returns JSON that fits `limit` once it is encrypted. A title or body that is too long is cut between two
+// code points, and ends with an ellipsis. Fails if the title is blank, or if `navigate` or `tag` is invalid.
+// Whether the function fails does not depend on `limit`.
 [[nodiscard]] std::expected<std::string, std::string> encode_notification(const Notification& notification,
                                                                           SizeLimit limit);
 

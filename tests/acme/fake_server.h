@@ -1,7 +1,7 @@
-// FakeServer is an ACME server in memory, which takes the place of the outgoing HTTP client. It checks nonces
-// and the order of the steps, and issues real certificates on a clock that the test controls. It does not
-// check the signatures of requests; the tests against the real ACME server pebble cover those. Not
-// thread-safe.
+// FakeServer is an ACME server in memory, which implements outbound::Sender. The code under test therefore
+// passes its HTTP requests directly to this class. It checks nonces and the sequence of the protocol's steps,
+// and issues real certificates on a clock that the test controls. It does not check the signatures of
+// requests; the tests against the real ACME server pebble cover those. Not thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Tests that parleyd still parses command lines as its released versions did, which the argument parser's
-// Syntax::legacy mode provides. The expected results are those of the released program.
+// Tests that parleyd still parses command lines as its released versions did. parleyd uses the argument
+// parser's Syntax::legacy mode for that purpose. The expected results are those of the released program.
 #include <gtest/gtest.h>
 
 #include <string>

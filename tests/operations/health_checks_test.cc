@@ -1,5 +1,5 @@
-// Tests how a node collects health reports and words its findings, how it samples its tasks for the metrics,
-// and how it recognizes a local disk.
+// Tests how a node collects health reports and describes its findings, how it samples its tasks for the
+// metrics, and how it recognizes a local disk.
 #include "operations/health/health_checks.h"
 
 #include <gtest/gtest.h>

@@ -145,8 +145,9 @@ TEST(LogCrash, E_survives_power_failure_at_every_operation_of_workload_and_recov
   }
 }
 
-// Operation k fails, and the process restarts. The recovered contents must survive a later power failure,
-// although after a failed sync the kernel treats pages as clean that never reached the disk.
+// Operation k fails, and the process restarts. The recovered contents must survive a later power failure. The
+// danger is a failed sync: the kernel then marks the unwritten pages as clean, so recovery can read data from
+// the page cache that never reached the disk.
 TEST(LogCrash, J2_any_operation_fails_then_a_restart_then_a_power_failure) {
   for (std::uint64_t variant = 0; variant < 8; ++variant) {
     bool finished = false;
@@ -190,8 +191,8 @@ TEST(LogCrash, J2_any_operation_of_recovery_fails_then_a_restart_then_a_power_fa
 
 // Recovery zeroes a torn tail, but the sync fails. The page cache now has zeros, while the disk still has the
 // torn batch. The process restarts and recovers again, the log continues in the next segment, and then the
-// power fails. If the torn batch reappeared, it would look like damage. So the second recovery must write the
-// zeros again.
+// power fails. If the torn batch reappeared, it would no longer be at the end of the log, and would look like
+// damage. So the second recovery must write the zeros again.
 TEST(LogCrash, J17_zeroed_torn_tail_is_durable_before_next_append) {
   int tails = 0;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
@@ -359,8 +360,8 @@ TEST(LogCrash, PlantedBugDiskThatLiesAboutSyncsIsCaught) {
 // --- A full disk ---
 
 // Retries a step that failed for lack of space, as the disk thread does. If `seals_between` is set, a seal is
-// written before each retry. This tests the case that a shorter batch is written over the remains of the
-// failed attempt.
+// written before each retry. A seal is an empty batch, so that option tests writing a shorter batch over the
+// remains of the failed attempt.
 DiskResult<void> run_with_retries(Log& log, const Step& step, bool seals_between) {
   DiskResult<void> done = step.on_log(log);
   for (int times = 0; times < 20 && !done && done.error().is_transient(); ++times) {
@@ -372,9 +373,10 @@ DiskResult<void> run_with_retries(Log& log, const Step& step, bool seals_between
   return done;
 }
 
-// One operation, or several in a row, fail for lack of space, and then space is available again. The log must
-// continue normally, and must recover from a power failure shortly afterwards or at the end. A failed write
-// may have been done in part, and a failed sync loses the data that it should have stored.
+// One operation, or several in a row, fail for lack of space, and then space is available again. On the
+// simulated disk, a failed write may have been done in part, and a failed sync loses the data that it should
+// have stored. The log must still continue normally. It must also recover from a power failure, which comes
+// either shortly after the failed operations or at the end of the workload.
 TEST(LogCrash, F_no_space_at_any_operation_is_retried) {
   constexpr std::uint64_t kOperations = 250;  // More than the workload performs.
   for (std::uint64_t variant = 0; variant < 12; ++variant) {
@@ -452,8 +454,8 @@ TEST(LogCrash, F_no_space_then_a_restart_then_space_again) {
 
 // --- Compaction ---
 
-// Compaction deletes the segments with overwritten entries before the segments with their replacements. So no
-// power failure during a compaction can bring back an overwritten entry.
+// An overwritten entry and its replacement can be in different segments. Compaction deletes the segment of
+// the overwritten entry first. So no power failure during a compaction can bring back an overwritten entry.
 TEST(LogCrash, J18_overwritten_entries_do_not_reappear_when_segments_are_deleted) {
   bool finished = false;
   for (std::uint64_t k = 0; !finished; ++k) {

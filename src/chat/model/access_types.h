@@ -43,7 +43,8 @@ struct AccountRef {
 // The position of the entry that created the link.
 using LinkId = base::StrongId<struct LinkIdTag>;
 // The hash of the secret code in an invitation or password reset link. The code itself is never stored.
-// Hook::secret also uses this type, for the hash of a token or for a random salt.
+// Hook::secret also uses this type. For an incoming hook, it holds the hash of the token in the hook's URL.
+// For other hooks, it holds a random salt.
 struct LinkHash {
   std::array<std::uint8_t, 32> bytes{};
   bool operator==(const LinkHash&) const = default;

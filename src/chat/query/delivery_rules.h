@@ -1,8 +1,9 @@
 // DeliveryRules decides whether a message notifies an account or triggers a hook, and whether the account has
-// read the message (docs/delivery.md, What is due). The scan and the check before each attempt both use it.
+// read the message (docs/delivery.md, What is due). A scan uses these rules to find what is due, and they are
+// checked again before each delivery attempt.
 //
-// An object caches what it looks up, so it must not outlive its read snapshot. Private to chat, and used only
-// on the thread that uses the Reader.
+// A DeliveryRules object caches what it looks up, so it must not outlive its read snapshot. Private to chat,
+// and used only on the thread that uses the Reader.
 #pragma once
 
 #include <cstdint>

@@ -22,8 +22,8 @@ using RotationClock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kRotationPollInterval{100};
 constexpr std::chrono::seconds kRotationProbeTimeout{2};
-// How long the request to start a rotation is retried, because the members need a moment to settle after a
-// removal or an election.
+// Just after a removal or an election, the request to start a rotation can fail temporarily. The request is
+// retried for this long.
 constexpr std::chrono::seconds kRotationStartRetries{3};
 // Advice is printed after this long without progress.
 constexpr std::chrono::seconds kRotationAdviceAfter{5};
@@ -263,8 +263,8 @@ ExitCode remove_and_offer_rotation(CliContext& context, const std::string& data,
   if (choice == CaChoice::keep) {
     return remove();
   }
-  // Check that a rotation is possible before the node is removed. The check goes through the local node,
-  // which exits if it is the one that is removed.
+  // Before removing the node, check that a rotation will be possible afterwards. The check cannot come later,
+  // because it asks the local node, and the local node exits if it is the node being removed.
   const auto possible = check_rotation_after_removal(
       data, id, choice == CaChoice::rotate ? context.timeout() : kRotationProbeTimeout);
   if (choice == CaChoice::rotate && !possible) {

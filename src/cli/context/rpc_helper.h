@@ -92,9 +92,9 @@ class RpcHelper {
     }
     return code;
   }
-  // Makes one of the writes that precede a command's last write, and returns the response without printing
-  // it. On failure, prints the error and returns the exit code. If the outcome is unknown, `advice` is passed
-  // to CliContext::report_unknown_outcome().
+  // A CLI command that makes several writes uses this method for all but the last. Makes a write call, and
+  // returns the response without printing it. On failure, prints the error and returns the exit code. If the
+  // outcome is unknown, `advice` is passed to CliContext::report_unknown_outcome().
   template <class Response>
   std::expected<Response, ExitCode> write_step(const auto& request, std::string_view advice) {
     const client::WriteOutcome<Response> outcome = write_silently<Response>(request);
@@ -144,15 +144,17 @@ class RpcHelper {
     return ExitCode::done;
   }
 
-  // Looks up a room by its name, with or without the leading #. Unless the calls run as the operator, `name`
-  // may also list the members of a group. On failure, prints the error and returns the exit code.
+  // Looks up a room by its name, with or without the leading #. `name` may also identify a group by its
+  // members, as in "bob,carol", unless this helper acts as the operator. On failure, prints the error and
+  // returns the exit code.
   [[nodiscard]] std::expected<v1::Room, ExitCode> find_room(const std::string& name, bool stale = false);
   // Returns the URL of the responding node's web app, or an empty string if the node serves none. On failure,
   // prints the error and returns the exit code.
   [[nodiscard]] std::expected<std::string, ExitCode> find_web_app_url();
-  // A command that deletes something by name looks the name up first, so its retry fails if the first attempt
-  // took effect. If the user gave --request-id and the lookup was refused, this function prints a note that
-  // the first attempt may have succeeded. It prints nothing with --json. Returns `lookup_code`.
+  // A CLI command that deletes something by name looks the name up first. If the user retries a deletion that
+  // has already taken effect, the name no longer exists, and the lookup is refused. So if the lookup was
+  // refused and the user gave --request-id, which indicates a retry, this function prints a note that the
+  // first attempt may have succeeded. It prints nothing with --json. Returns `lookup_code`.
   [[nodiscard]] ExitCode explain_lookup_for_deletion(ExitCode lookup_code, std::string_view request_id) const;
 
  private:
@@ -168,7 +170,7 @@ class RpcHelper {
 };
 
 // Returns a handler for set_handler() that calls `command(rpc, *args)`. If `args` has a non-empty `data`
-// field, the calls go to the admin socket in that folder.
+// field, that field names a node's data folder, and `rpc` sends its requests to the admin socket there.
 auto with_rpc_helper(auto args, auto command) {
   return [args, command](CliContext& context) {
     std::string data;

@@ -1,7 +1,7 @@
-// SendProgress detects a client that reads slowly but steadily. A socket can stay unwritable for a long time
-// while such a client reads, because the kernel reports free space only after much of its queue has drained.
-// So while a backlog exists, the connection samples how many bytes the client has acknowledged.
-// Used only on the network thread.
+// SendProgress detects a client that reads slowly but steadily, so that the write timeout does not disconnect
+// that client. A socket can stay unwritable for a long time while such a client reads, because the kernel
+// reports free space only after much of its queue has drained. So while a backlog exists, the connection
+// samples how many bytes the client has acknowledged. Used only on the network thread.
 #pragma once
 
 #include <chrono>

@@ -1,7 +1,7 @@
 // TlsAcceptor performs the TLS handshakes for a Listener's new connections, and detects connections that use
-// plaintext. A handshake costs milliseconds on the thread that also receives the leader's heartbeats.
-// Handshakes are therefore queued, and run in slices of 2 ms with pauses of 2 ms in between. Used only on the
-// network thread.
+// plaintext. A handshake costs milliseconds on the thread that also receives the leader's heartbeats, so many
+// handshakes in a row would delay the heartbeats. Handshakes are therefore queued, and run in slices of 2 ms
+// with pauses of 2 ms in between. Used only on the network thread.
 #pragma once
 
 #include <chrono>
@@ -20,8 +20,9 @@ class TlsAcceptor : public std::enable_shared_from_this<TlsAcceptor> {
   struct Callbacks {
     std::function<tls::Context()> get_tls_context;
     // Either `on_established` (after a TLS handshake) or `on_plaintext` (if the client does not use TLS)
-    // takes over the socket. That callback must replace or remove the Listener's entry for the connection's
-    // id.
+    // takes over the socket. At that point, the Listener's table of connections still holds the object that
+    // add_connection() returned, which no longer has a socket. The callback must therefore replace or remove
+    // that entry.
     std::function<void(AcceptedSocket)> on_established;
     // `first_bytes` was only peeked, so it can still be read from the socket.
     std::function<void(AcceptedSocket, std::string_view first_bytes)> on_plaintext;

@@ -1,13 +1,15 @@
 // Checks a history against the five correctness properties below, which the lab calls promises. The checkers
 // identify a message by its text. The epilogue is the last part of a run: the simulator repairs all faults,
-// and then the clients make the final reads.
+// and then the clients make the final reads. A final replica is the content of one server's database after
+// the epilogue.
 //
 // nothing_lost    If a message was acknowledged, at least one final read succeeds, and each successful final
 //                 read returns the message.
 // nothing_twice   No read and no final replica lists a message twice.
 // one_order       No two reads or final replicas list two messages in opposite orders.
 // no_stale_read   A read returns each message that was acknowledged, or returned by another read, before the
-//                 read began. The final reads are exempt, or every loss would count as a stale read too.
+//                 read began. The final reads are exempt. Otherwise every lost message would count as a stale
+//                 read too.
 // replicas_equal  After the epilogue, all servers hold the same messages with the same ids in the same order.
 //
 // A send that failed may or may not have taken effect, and neither outcome breaks a promise. A run that the

@@ -90,9 +90,9 @@ args::Command client_command() {
                          .arity = args::Arity::text,
                          .help = "The command's values, if it has any",
                          .parse = args::words_into(options->words),
-                         // The argument parser requires a free-text argument unless the flag in
-                         // `optional_with` is given. Every call has --protocol, so naming that flag makes
-                         // VALUE always optional.
+                         // An argument with Arity::text is required unless the flag in `optional_with` is
+                         // given. Every valid command line has --protocol, so naming that flag makes VALUE
+                         // always optional.
                          .optional_with = "--protocol"}},
           .handler = CommandHandler([options] { return run_client(*options); })};
 }

@@ -47,8 +47,9 @@ struct EntriesFetched {
   raft::FetchRequest request;
   std::vector<raft::Entry> entries;
 };
-// Writes that are committed, but have no result because this node could not apply their entries or installed
-// a snapshot in their place. They are returned to the core loop, which has them retried.
+// Writes that are committed, but whose entries this node has not applied: either applying failed, or a
+// snapshot replaced the entries. The clients still wait for the results. The writes are therefore returned to
+// the core loop, which arranges a retry of each write to obtain its result.
 struct ReturnedWrites {
   std::vector<PendingWritePtr> writes;
   std::vector<RemoteWriter> remote;

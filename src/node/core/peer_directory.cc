@@ -41,8 +41,9 @@ bool PeerDirectory::is_join_request(const Hello& hello) const {
   if (hello.has_cluster_id()) {
     return false;
   }
-  // Do not let a node with an empty log replace a voter that has announced a different address. The node may
-  // have been given that id by mistake, while the real voter is just restarting.
+  // The sender of `hello` has an empty log. If the sender has a voter's id, but not the address that the
+  // voter has announced, do not let it replace the voter. The sender may have been given the id by mistake,
+  // while the real voter is just restarting.
   const bool has_voter_id = std::ranges::find(log_.core().configuration().voters, hello.self.id,
                                               &raft::Member::id) != log_.core().configuration().voters.end();
   const chat::NodeAddresses* const known = addresses_.find_announced(hello.self.id);
@@ -50,9 +51,9 @@ bool PeerDirectory::is_join_request(const Hello& hello) const {
     return false;
   }
   const ListedNode self{self_.id, options_.addresses.peer_address};
-  // A node may normally join if its `--cluster` list is empty, equals this node's list, or names this node.
-  // But a member whose disk was wiped still has its old list, and all other nodes in that list may have been
-  // replaced since. Therefore also accept a node that has a member's id and address.
+  // The sender may normally join if its `--cluster` list is empty, equals this node's list, or names this
+  // node. But a member whose disk was wiped still has its old list, and all other nodes in that list may have
+  // been replaced since. Therefore also accept a sender that has a member's id and address.
   const bool has_member_id_and_address =
       std::ranges::any_of(raft::all_members(log_.core().configuration()),
                           [&](const raft::Member& member) { return member.id == hello.self.id; }) &&

@@ -16,8 +16,9 @@ enum class NodeDeparture : std::uint8_t {
   replacement,  // A new node will fetch the blobs, so one other member with all of them is enough.
 };
 
-// Fails with FILES_NOT_COPIED if losing the disk of node `leaving` could lose files. `reports` holds each
-// member's comparison of its blobs with the state, which must have begun after the operator's request.
+// Fails with FILES_NOT_COPIED if losing the disk of node `leaving` could lose files. `reports` holds the
+// result of each member's comparison of its blobs with the state. Each comparison must have begun after the
+// operator asked to remove or replace the node.
 [[nodiscard]] base::Result<void> check_files_survive(const blobs::ScrubReports& reports,
                                                      const NodeStatus& status, base::NodeId leaving,
                                                      NodeDeparture departure);

@@ -146,8 +146,9 @@ void RaftLog::submit_fetches() {
 }
 
 LogOutput RaftLog::take_output(SteadyTime now) {
-  // Do not start a campaign in this call if another node has just asked for a pre-vote. If the response below
-  // grants that pre-vote, this node postpones its own campaign (give_way()), so that the two do not compete.
+  // Do not start a campaign in this call if another node has just asked for a pre-vote. The loop below sends
+  // this node's response. If the response grants the pre-vote, this node postpones its own campaign
+  // (give_way()), so that the two nodes do not compete.
   if (!std::exchange(has_new_pre_vote_request_, false) && ranked_campaign_.take_turn(core_, to_us(now))) {
     core_.campaign();
   }

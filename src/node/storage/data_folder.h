@@ -55,8 +55,9 @@ enum class LostLog : std::uint8_t {
 
 struct OpenPolicy {
   PendingWipe pending_wipe = PendingWipe::perform;
-  // `refuse` keeps a node that has lost its log from starting a new cluster by accident. A node that has
-  // wiped its folder after a rollback of its log can only rejoin its cluster, so it ignores `refuse`.
+  // A node that has lost its log looks like a new node, and might bootstrap a new cluster by accident.
+  // `refuse` prevents that. A node that has wiped its folder after a rollback of its log never bootstraps
+  // (see DataFolder::must_join), so `refuse` is ignored for such a node.
   LostLog lost_log = LostLog::set_state_aside;
 };
 
@@ -74,8 +75,8 @@ struct OpenPolicy {
 // Records that this node was removed from its cluster. From then on, open_data_folder() fails with a message
 // that says so.
 [[nodiscard]] wal::DiskResult<void> write_removed_marker(wal::FileSystem& files, const std::string& path);
-// Records that a wiped node has rejoined its cluster and stored entry 1, so that `must_join` no longer
-// applies.
+// Deletes the marker file that makes open_data_folder() set DataFolder::must_join. Call this once a wiped
+// node has rejoined its cluster and stored entry 1.
 [[nodiscard]] wal::DiskResult<void> clear_join_marker(wal::FileSystem& files, const std::string& path);
 // Makes the next open_data_folder() delete the log and the state first. Used when this node's log was rolled
 // back, and the other nodes have all of its data.

@@ -263,9 +263,10 @@ void WatchHub::catch_up() {
         departures.copy_from(ring_.departures(), watch->start.account);
       }
     }
-    // The ring holds only the events after its floor. The loop above never lowers `first` to a cursor below
-    // the floor. So `first` can be below the floor only if it still equals `delivered_`. In that case all
-    // events in the ring are newer than `delivered_`, and this function does not deliver such events.
+    // The ring holds only the events after its floor. `first` starts at `delivered_`, and the loop above
+    // never lowers it to a cursor below the floor. So `first` is below the floor only if `delivered_` is too.
+    // In that case there is nothing to read: all events in the ring are newer than `delivered_`, and this
+    // function delivers only events up to `delivered_`.
     if (first >= ring_.floor()) {
       events = ring_.events_after(first);
     }
@@ -304,8 +305,8 @@ void WatchHub::deliver_live(const std::vector<chat::SharedEvent>& events) {
     return;
   }
   for (const chat::SharedEvent& event : events) {
-    // The end of a session also reaches watches that are still replaying, so that they receive no further
-    // events.
+    // A SessionsEnded event also goes to watches that are still replaying. If it ends the session of such a
+    // watch, send_event() ends the watch at once, so that the rest of the replay is not sent.
     const bool ends_sessions = std::holds_alternative<chat::SessionsEnded>(event->payload);
     for_each_watch(*event, watches_, [&](Watch& watch) {
       if (watch.stage == WatchStage::live || (ends_sessions && !watch.checked_at.is_none())) {
@@ -404,7 +405,8 @@ void WatchHub::send_due_heartbeats() {
   heartbeats_.send_due(std::chrono::steady_clock::now(), [this](const WatchPtr& watch) {
     // A watch that started with another cluster's position gets no heartbeat before its resync notice. A
     // heartbeat would give the client this cluster's id. If the watch were then disconnected before the
-    // notice, the client would resume with this cluster's id and the other cluster's position.
+    // notice, the client would resume with this cluster's id and the other cluster's position. The node would
+    // take that position for one in its own log.
     return watch->is_foreign ? watch->stage != WatchStage::ended : send_heartbeat(*watch);
   });
 }

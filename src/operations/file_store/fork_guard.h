@@ -27,8 +27,9 @@ class ForkGuard {
  public:
   // The time between two checks for foreign claims, and between two claims of a busy cluster.
   static constexpr std::chrono::seconds kClaimInterval{20};
-  // The time between a claim and the deletions that follow it. If the cluster has forked and the other copy
-  // is idle, that copy has this long to notice the claim and make its own.
+  // Before the leader deletes objects, it makes a claim and waits this long. If the cluster has forked, the
+  // other copy may be idle, and an idle cluster makes no regular claims. The wait gives that copy time to
+  // notice the new claim, and to reveal itself with a claim of its own.
   static constexpr std::chrono::seconds kResponseTime{45};
   // The number of claims that the cluster record keeps. Older claims are dropped from the record. A delayed
   // PUT request can still write such a claim to the store, where it would look foreign because the record
@@ -45,13 +46,15 @@ class ForkGuard {
 
   // Makes has_waited() begin again with a new claim.
   void restart_wait() { waiting_since_.reset(); }
-  // Makes the caller wait between a claim and its deletions. The first call makes a claim, starts a timer and
-  // returns false. Later calls return true once the timer has run for kResponseTime. restart_wait() clears
-  // the timer, and so does finding a foreign claim. The next call then counts as a first call again. While
-  // has_found_fork() is true, this method returns false and makes no claim.
+  // Returns whether the caller has waited long enough after a claim to delete objects. The first call makes a
+  // claim, starts a timer and returns false. Later calls return true once the timer has run for
+  // kResponseTime. restart_wait() clears the timer, and so does finding a foreign claim. The next call then
+  // counts as a first call again. While has_found_fork() is true, this method returns false and makes no
+  // claim.
   [[nodiscard]] base::Result<bool> has_waited(const ChunkStore& store);
-  // Returns whether the store has no foreign claim now. Before it deletes objects, the caller must get true
-  // from has_waited(), then list the objects, and then get true from this method.
+  // Returns whether the store has no foreign claim now. A caller that wants to delete objects must first get
+  // true from has_waited(), then list the objects, and then get true from this method. This last check also
+  // finds a foreign claim that was made during the wait or the listing.
   [[nodiscard]] base::Result<bool> is_sole_user(const ChunkStore& store);
 
   // Whether the last check found a foreign claim.
@@ -60,8 +63,9 @@ class ForkGuard {
   void forget_fork() { has_found_fork_ = false; }
 
  private:
-  // The waits use the monotonic clock, so that setting the time cannot shorten them. A copy of a virtual
-  // machine often corrects its clock soon after it starts.
+  // The waits use the monotonic clock, so that setting the time cannot shorten them. A clock jump is likely
+  // just when a fork begins: copying a virtual machine forks the cluster, and the copy often corrects its
+  // clock soon after it starts.
   using TimePoint = std::chrono::steady_clock::time_point;
 
   // The claims in the store, and the record as it was after they were listed.

@@ -15,9 +15,12 @@
 //   const auto decision = policy.tick(core, candidacies);  // After each tick of the core.
 //   const auto result = policy.take_in(core, applicant);   // When a node asks to join.
 //
-// The caller must carry out a decision immediately or discard it. The three kinds map to
-// Core::propose_configuration(), which may still reject the change, Core::transfer_leadership() and
-// Core::step_down(). Used only on the core's thread.
+// The caller must carry out a decision immediately or discard it. There are three kinds of decision:
+//   - For ChangeMembers, call Core::propose_configuration(), which may still reject the change.
+//   - For HandOver, call Core::transfer_leadership().
+//   - For StepDown, call Core::step_down().
+//
+// Used only on the core's thread.
 #pragma once
 
 #include <cstddef>
@@ -40,12 +43,13 @@ struct MembershipPolicyLimits {
   std::size_t min_voters = 3;   // Automatic demotion never leaves fewer voters than this.
   // A new incarnation may replace a member only after that member has been inactive for this long.
   std::uint64_t lives_ticks = 250;
-  // A member that this leader has added must keep up for this long without a break before it can become a
-  // voter. Other learners, such as a demoted voter that returns, need only catch up.
+  // A member that this leader has added must stay healthy and eligible to lead for this long before it can
+  // become a voter. Other learners, such as a demoted voter that returns, can be promoted as soon as they
+  // have caught up.
   std::uint64_t settled_ticks = 100;
-  // A voter that has been inactive for this long may be demoted. A node counts a voter's inactive ticks while
-  // it leads, and keeps the count from one of its terms to the next. The node discards its counts after more
-  // than 6 * `gone_ticks` without leading.
+  // A voter that has been inactive for this long may be demoted. The leader adds up each voter's inactive
+  // ticks. A node that loses leadership keeps these totals for its next term as leader, but discards them
+  // after more than 6 * `gone_ticks` without leading.
   std::uint64_t gone_ticks = 500;
   // A voter with a higher priority than the leader takes over after being healthy for this long. The wait
   // doubles each time that this voter loses leadership or a handover to it fails, up to 64 times this value.
@@ -107,9 +111,9 @@ class MembershipPolicy {
 
   // Returns the decision that makes this ineligible leader hand over or step down, or nullopt while a
   // handover is pending. Call this method as soon as the node becomes ineligible, instead of waiting for
-  // tick() to make the same decision. Until the decision is carried out, the node still accepts proposals. If
-  // the caller retries writes that this node failed to apply, those retries would be appended to this node's
-  // log again instead of going to a new leader.
+  // tick() to make the same decision. The reason is that the node still accepts proposals until the decision
+  // is carried out. During such a wait, the caller might retry writes that this node failed to apply. Those
+  // retries would be appended to this node's log again instead of going to a new leader.
   [[nodiscard]] std::optional<Decision> abdicate(const Core& core, const Candidacies& candidacies);
 
   // Admits `applicant`, a running node with an empty log, as a learner. If a member with the same id has been
@@ -128,8 +132,8 @@ class MembershipPolicy {
   // Declares that this member's log is permanently lost, and demotes the member to a learner. A node with the
   // same id and an empty log can then replace the member through take_in().
   [[nodiscard]] PolicyResult replace(const Core& core, NodeId id) const;
-  // Transfers leadership to the node `to`, or to the best other voter if `to` is none. The new leader is not
-  // displaced by higher priorities for as long as it leads.
+  // Transfers leadership to the node `to`, or to the best other voter if `to` is none. The new leader does
+  // not hand over to another voter just because that voter has a higher priority.
   [[nodiscard]] PolicyResult transfer(const Core& core, const Candidacies& candidacies, NodeId to) const;
 
  private:

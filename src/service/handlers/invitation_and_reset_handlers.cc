@@ -27,8 +27,8 @@ void fill_link(const chat::Link& link, v1::Link& out) {
   out.mutable_rooms()->Add(link.rooms.begin(), link.rooms.end());
 }
 
-// Adds the names of the new link's rooms to the response, and sends it. The response is sent even if the read
-// fails, because it holds the only copy of the link's code.
+// Reads the names of the new link's rooms from the state, adds them to the response, and sends the response.
+// The response holds the only copy of the link's code, so it is sent even if reading the names fails.
 void respond_with_room_names(const auto& call, const chat::LinkHash& hash) {
   call->node().read(
       node::ReadMode::linearizable, call->deadline(),

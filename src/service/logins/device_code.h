@@ -1,6 +1,9 @@
-// The code that a user copies from a program into the web app to approve a device login. The code is a hash
-// of the program's ticket, so no node stores anything before the approval, and the code alone cannot open a
-// session. Thread-safe. Internal to src/service.
+// In a device login, a program receives a secret ticket and a short code. The user approves the login by
+// copying the code into the web app, and the program then presents the ticket to get a session.
+//
+// The code is a hash of the ticket. Any node can therefore compute the code from the ticket, and need not
+// store anything before the approval. The code alone cannot open a session, because it does not reveal the
+// ticket. Thread-safe. Internal to src/service.
 #pragma once
 
 #include <optional>

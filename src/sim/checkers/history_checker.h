@@ -1,6 +1,6 @@
 // HistoryChecker checks, while a simulation runs, that the sends and reads of SimulatedClients are
 // linearizable, and that all nodes apply the same entries, publish the same events and reach the same states.
-// It also keeps the run's first violation, including those that other checkers report. Not thread-safe.
+// It also keeps the run's first violation, even if another checker reported that violation. Not thread-safe.
 #pragma once
 
 #include <cstdint>

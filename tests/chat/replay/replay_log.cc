@@ -18,8 +18,8 @@
 namespace parley::chat {
 namespace {
 
-// Two methods of StateMachine were renamed after release 0.1.4. bootstrap() and apply_no_op() call them under
-// whichever name exists.
+// This file must also compile against releases up to 0.1.4, in which two methods of StateMachine have other
+// names. bootstrap() and apply_no_op() call those methods under whichever name exists.
 bool bootstrap(auto& machine) {
   // These are the values that ChatHarness uses.
   const base::ClusterId cluster{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};

@@ -1,7 +1,7 @@
-// CountedCluster runs real nodes with the library of count_preload.cc, which counts their allocations, system
-// calls and frames. The functions below turn those counts into the cost of one operation.
+// CountedCluster runs real nodes with a preloaded library (count_preload.cc) that counts their allocations,
+// system calls and frames. The functions below turn those counts into the cost of one operation.
 //
-// Use it only on the test's main thread.
+// Use CountedCluster only on the test's main thread.
 #pragma once
 
 #include <fcntl.h>
@@ -148,8 +148,8 @@ Cost average_cost(const CountedNode& node, int count, const auto& operation) {
   return (node.totals() - before) / count;
 }
 
-// Calls `measure`, which returns a Cost, `count` times, and returns the lowest value of each counter. That
-// leaves out occasional background work, such as a round of the scrubber.
+// Calls `measure` `count` times. Each call returns a Cost, and this function returns the lowest value of each
+// counter. Taking the lowest value leaves out occasional background work, such as a round of the scrubber.
 Cost lowest_of(int count, const auto& measure) {
   Cost lowest = measure();
   for (int i = 1; i < count; ++i) {
