@@ -50,8 +50,9 @@ class Repository {
 
   // Returns the names of all backups, without reading their manifests.
   [[nodiscard]] Result<std::vector<std::string>> backup_names() const;
-  // Returns all backups, newest first. Backups are sorted by the times in their names, except that one
-  // cluster's backups with intact manifests are always in the order of their log positions.
+  // Returns all backups, newest first. Backups are sorted by the times in their names. A clock can be wrong,
+  // however. So if two backups come from the same cluster and have intact manifests, their log positions
+  // decide their order.
   [[nodiscard]] Result<std::vector<ListedBackup>> list_backups() const;
   [[nodiscard]] Result<Manifest> read_manifest(const std::string& backup_name) const;
   [[nodiscard]] Result<std::string> read_object(const ObjectId& id) const;

@@ -1,6 +1,6 @@
-// AddressCache resolves host names in the background and remembers their addresses, so that the thread which
-// runs all concurrent requests never waits for DNS. Users choose the names, so the number of entries and of
-// lookup threads is bounded. Thread-safe.
+// AddressCache resolves host names in the background and remembers their addresses, so that ConcurrentClient,
+// which runs all its requests on one thread, never waits for DNS. The host names come from users, who could
+// supply any number of them. The cache therefore limits its entries and its lookup threads. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -36,8 +36,9 @@ class AddressCache {
   // Returns the host's addresses, or an empty list if no lookup has found any. Returns nullopt if the caller
   // must wait for a lookup. In that case, call find() again after `on_lookup_finished` has run.
   //
-  // If the last lookup finished between one and ten minutes ago, the addresses are still returned while a new
-  // lookup refreshes them. If a lookup fails, the previous addresses stay in use, however old they are, so
+  // The result of a successful lookup is fresh for one minute. After that, find() starts a new lookup, but
+  // still returns the old addresses. If the last lookup finished ten or more minutes ago, the caller must
+  // wait for the new lookup. If a lookup fails, the previous addresses stay in use, however old they are, so
   // that deliveries continue during an outage of DNS.
   [[nodiscard]] std::optional<Addresses> find(const std::string& host);
 

@@ -96,8 +96,9 @@ void set_timeouts(CURL* transfer, std::chrono::steady_clock::time_point deadline
   curl_easy_setopt(transfer, CURLOPT_DNS_CACHE_TIMEOUT, static_cast<long>(pinned_for.count()));
 }
 
-// Returns the instructions that make libcurl connect to the destination's addresses. A second DNS lookup, by
-// libcurl or by the proxy, could return an address that the address rules have not seen.
+// Returns the entries for CURLOPT_RESOLVE, or for CURLOPT_CONNECT_TO if there is a proxy. They make the
+// transfer use the addresses in `destination`. Without them, libcurl or the proxy would look up the host
+// again, and could get an address that was not checked against the address rules.
 std::vector<std::string> pin_addresses(const Destination& destination, bool uses_proxy) {
   if (destination.is_host_numeric || destination.addresses.empty()) {
     return {};

@@ -13,8 +13,8 @@
 namespace parley::parleyd {
 
 // Installs the default logger. The constructor starts a thread, which must inherit the signal mask that
-// prepare_process() sets. main() therefore creates this object after that call, and before anything else that
-// has threads.
+// prepare_process() sets. main() therefore creates this object after that call. It also creates this object
+// before anything else that has threads, so that the logger is installed before those threads log.
 class LoggingScope {
  public:
   LoggingScope();

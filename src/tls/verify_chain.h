@@ -23,9 +23,10 @@ struct CertificateProblem {
 };
 
 // Verifies the certificate chain of `server`, ignoring host names, and returns its most severe problem. The
-// problem's `text` is worded to follow the words "the certificate in FILE".
-// The trusted roots are those of the system, and the self-signed certificates in `extra_roots_pem`. An
-// unknown root is not a problem as long as the chain includes the leaf's issuer.
+// problem's `text` is worded to follow the words "the certificate in FILE". The trusted roots are those of
+// the system, and the self-signed certificates in `extra_roots_pem`. A chain that leads to any other root is
+// accepted too, because clients may have installed that root. Such a chain must still include the issuer of
+// the leaf certificate.
 [[nodiscard]] CertificateProblem verify_chain(const Credential& server, std::string_view extra_roots_pem,
                                               std::int64_t now_unix_s);
 

@@ -82,8 +82,8 @@ struct Log::State {
     return compaction ? compaction->point : index.compaction();
   }
   [[nodiscard]] raft::Index last() const;
-  // The format version for new segments. It stays at 1 until the first compaction, so that older programs can
-  // open the log until then.
+  // The format version for new segments. It stays at 1 until the first compaction, so that older releases of
+  // Parley can open the log until then.
   [[nodiscard]] std::uint32_t version() const {
     return index.compaction().index.is_none() ? kFirstVersion : kFormatVersion;
   }
@@ -249,9 +249,10 @@ DiskResult<void> Log::State::write_batch(BatchKind kind) {
 }
 
 // Writes and syncs `bytes` after the last batch. On a copy-on-write file system this can run out of space
-// even though the segment is preallocated. The failed batch was never acknowledged, but parts of it may be on
-// the disk. The next write is therefore padded with zeros to cover the whole failed range. Another sync would
-// not be enough, because the kernel marks pages as clean after a failed sync.
+// even though the segment is preallocated. If a write fails in this way, its batch is never acknowledged, but
+// parts of the batch may be on the disk. The next write is therefore padded with zeros, so that it overwrites
+// the whole range of the failed write. Just syncing again would not bring that range into a known state:
+// after a failed sync, the kernel marks the pages as clean and does not write them again.
 DiskResult<void> Log::State::write_at_end(std::string_view bytes) {
   std::string padded;
   if (bytes.size() < failed_write_bytes) {
@@ -266,8 +267,9 @@ DiskResult<void> Log::State::write_at_end(std::string_view bytes) {
   return {};
 }
 
-// Moves on to the next segment. A segment gets its first batch only once its successor exists, so that
-// recovery can detect a missing segment even at the end of the log.
+// Moves on to the next segment. A segment gets its first batch only once the segment after it exists, so an
+// intact log always ends with an unused segment. If recovery finds batches in the last segment, it therefore
+// knows that a later segment is missing.
 DiskResult<void> Log::State::move_to_next_segment() {
   const std::uint64_t number = current.header.number + 1;
   if (auto ready = allocator.ensure_created(number + 1); !ready) return ready;
@@ -291,8 +293,9 @@ DiskResult<void> Log::State::switch_to_segment(std::uint64_t number) {
 // Adds the batch, which is now on stable storage, to the index, and so makes it visible to readers.
 void Log::State::publish_batch() {
   const std::scoped_lock guard(mutex);
-  // Once a segment has its first batch, preallocate the next two. This must not happen earlier, because
-  // recovery expects a log without batches to have at most two segments.
+  // Once a segment has its first batch, preallocate the next two. If this happened before the batch was
+  // stored, a crash could leave a new log with three segments and no batch. Recovery reports such a log as
+  // damaged.
   if (segments.try_emplace(current.header.number, current).second)
     allocator.request_up_to(current.header.number + 2);
   bool is_valid = !hard_state || index.set_hard_state(*hard_state).has_value();
@@ -302,7 +305,7 @@ void Log::State::publish_batch() {
     compaction_segment = current.header.number;
     allocator.set_version(version());
     // After the first compaction, create one extra segment right away. Its header has the new version, which
-    // stops an older program from opening the log.
+    // stops older releases of Parley from opening the compacted log.
     if (is_first) allocator.request_up_to(current.header.number + 3);
   }
   for (EntryLocation& entry : entries) {
@@ -324,9 +327,11 @@ void Log::State::publish_batch() {
 // Deletes the oldest segment if compaction has made it unnecessary. Returns true if a segment was deleted and
 // the deletion is synced.
 //
-// Each deletion is made durable before the next one starts. So after a crash the remaining segments have no
-// gap, and overwritten entries never outlast the entries that replaced them. After a transient error, such as
-// having no descriptor for opening the folder, a later call continues the work.
+// Each deletion is made durable before the next one starts. So even after a crash, only the oldest segments
+// are gone, and the remaining segments have no gap. This also matters for overwritten entries, which stay in
+// their old segment: that segment is always deleted before a newer segment that holds their replacements.
+// After a transient error, such as having no file descriptor for opening the folder, a later call continues
+// the work.
 DiskResult<bool> Log::State::delete_compacted_segment() {
   if (auto synced = sync_deletion(); !synced) return std::unexpected(synced.error());
   const std::uint64_t number = segments.begin()->first;

@@ -182,8 +182,9 @@ TEST_F(HookUrl, ALostResultIsRetriedWithoutPostingTwice) {
   EXPECT_EQ(message_count(), 1);
 }
 
-// A sender may conclude from any error other than 503 that nothing was posted. Here the first attempt has
-// posted the message, so the refusal of the retry must be reported as 503 and not as 404.
+// A sender may conclude from any error other than 503 that nothing was posted. Here the node's first attempt
+// posts the message, but its result is lost. The hook is then deleted, so the node's retry is refused. The
+// node must report that refusal as 503 and not as 404.
 TEST_F(HookUrl, ARefusedRetryIsA503IfTheFirstAttemptMayHavePosted) {
   api_.node.adjust_status([](node::NodeStatus& status) { status.leader = base::NodeId(); });
   api_.node.lose_next_reply();
@@ -293,8 +294,9 @@ class HookUrlWithOwnWorkers : public HookUrl {
     is_worker_held_.notify_all();
   }
 
-  // Makes the node report a leader, and counts how often the waiting posts are retried from then on. Each
-  // retry begins by reading the node's status.
+  // Makes the node report a leader again, by replacing the adjust_status() callback that hid the leader. The
+  // new callback counts how often the waiting posts are retried. It can do so because each retry begins by
+  // reading the node's status.
   void elect_leader_and_count_retries() {
     api_.node.adjust_status([this](node::NodeStatus&) { retries += loop_->is_loop_thread() ? 1 : 0; });
   }
@@ -312,9 +314,9 @@ class HookUrlWithOwnWorkers : public HookUrl {
       std::make_shared<gateway::IncomingHooks>(*api_.service, api_.node, loop_, workers_, limits_);
 };
 
-// A 503 makes the sender post again, which can duplicate the message if an earlier attempt has posted it. So
-// while the workers' queue is full, a new post gets a 503, but the node keeps retrying a post whose outcome
-// is unknown.
+// A 503 makes the sender post again, which can duplicate the message if an earlier attempt has posted it.
+// While the workers' queue is full, the node therefore keeps retrying a post whose outcome is unknown,
+// instead of responding with 503. A new post does get a 503, because it cannot have created a message yet.
 TEST_F(HookUrlWithOwnWorkers, FullWorkersRefuseANewPostButNotOneThatMayHaveBeenPosted) {
   api_.node.adjust_status([](node::NodeStatus& status) { status.leader = base::NodeId(); });
   api_.node.lose_next_reply();

@@ -175,8 +175,8 @@ bool account_exists(client::Client& client, const std::string& name) {
   return client.get_account(request).has_value();
 }
 
-// Returns whether every write of all_writes() has taken effect exactly once. The refused write has no effect
-// to check.
+// Returns whether every write of all_writes() has taken effect exactly once. One of them, kRefusedWrite, is
+// meant to be refused, and so has no effect to check.
 bool all_writes_took_effect(client::Client& client, const Accounts& users) {
   if (is_valid_session(client, users.logs_out) || is_valid_session(client, users.deletes_account)) {
     return false;
@@ -453,9 +453,9 @@ TEST_F(RetrySuite, RejectsCreateAccountRetryWithDifferentPassword) {
   create.set_password("battery staple");
   const std::uint64_t term = cluster_.leader_term();
   auto outcome = client->create_account(create);
-  // An election can leave the outcome of an attempt unknown. The client's own retry cannot settle that
-  // outcome, because the refusal of a wrong password leaves no stored result. The call thus ends as Unknown,
-  // and the test has to repeat it.
+  // An election can leave the outcome of an attempt unknown. The client then retries, and the retry is
+  // refused for its wrong password. Such a refusal is not a stored result, so it does not show the client
+  // what happened to the earlier attempt. The call thus ends as Unknown, and the test has to repeat it.
   if (std::holds_alternative<client::Unknown>(outcome) && cluster_.leader_term() != term) {
     outcome = client->create_account(create);
   }

@@ -98,9 +98,10 @@ TEST(SessionRenewal, CallsDoNotWaitAndShareOneRenewal) {
   api.node.hold_requests(false);
 }
 
-// Right after an upgrade, all sessions are due for renewal. A stream renews its session when it sends a
-// heartbeat, and all streams on a node send their heartbeats together, so many renewals are requested at
-// once. The renewer must spread those renewals out without dropping any.
+// Right after an upgrade from a release that does not renew sessions, all sessions older than a day are due
+// for renewal. A stream renews its session when it sends a heartbeat, and all streams on a node send their
+// heartbeats together, so many renewals are requested at once. The renewer must spread those renewals out
+// without dropping any.
 TEST(SessionRenewal, LimitsConcurrentRenewalsButEventuallyRenewsAll) {
   Api api;
   std::vector<User> users;

@@ -21,8 +21,8 @@ std::string without_punctuation(const std::string& typed) {
 
 bool may_mention_all(Store& store, const Addressees& message) {
   const RoomId room = message.message.conversation;
-  // A bot may use @all although it cannot own a room, because an admin has chosen the bot's rooms, and an
-  // alert may have to reach every member.
+  // Except in a group, a person needs an owner's rights to use @all. A bot cannot own a room. It may use @all
+  // anyway, because an admin has chosen the bot's rooms, and an alert may have to reach every member.
   return store.rooms.find(room)->is_group() || store.is_bot(message.sender) ||
          has_owner_rights(store, *store.rooms.find_membership(room, message.sender));
 }

@@ -11,8 +11,8 @@
 
 namespace parley::chat {
 
-// Updates the mention rows and activity items of the members that the send, edit or retraction at `position`
-// affects, or queues that work as a deferred change. For a new reply in a thread, call
+// Handles the send, edit or retraction at `position`. Updates the mention rows and activity items of the
+// affected members, or queues this work as a deferred change. For a new reply in a thread, call
 // CommandExecutor::add_to_thread() first.
 void update_addressees(Store& store, const FormatLimits& limits, const Addressees& before,
                        const Addressees& after, Position position);

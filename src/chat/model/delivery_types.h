@@ -72,7 +72,8 @@ struct ScanLimits {
   // due. A scan checks this limit only between messages, so its last message can exceed it.
   std::size_t max_pairs = 50'000;
   // The longest time between the earliest and the latest send of one scan, not counting imported messages. A
-  // notice expires as a whole, so its messages must be of similar age.
+  // scan can combine several messages into one notice, and all messages of a notice expire together. They
+  // must therefore be of similar age.
   std::int64_t max_time_span_ms = 3'600'000;
   bool operator==(const ScanLimits&) const = default;
 };
@@ -106,7 +107,8 @@ struct DuePush {
   bool is_group = false;            // Whether the message's room is a group.
   std::uint32_t count = 1;          // The number of messages that the push announces.
   // The number for the app's icon: the account's unread activity items plus up to 1,000 of its unread direct
-  // messages. Conversations with the level `nothing` are left out. If the sum is 0, the badge is 1.
+  // messages. Conversations with the notification level `nothing` are left out. The push itself announces an
+  // unread message, so the badge is 1 even if the sum is 0.
   std::uint32_t badge = 1;
   std::optional<QuietHours> quiet_hours;
 };

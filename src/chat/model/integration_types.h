@@ -50,8 +50,8 @@ enum class HookKind : std::uint8_t {
 // Limits how fast one account or incoming hook may send.
 struct RateLimit {
   std::uint32_t per_minute = 0;  // The sustained rate. 0 means that there is no limit.
-  // The number of sends and message changes that are allowed at once after a pause. Retractions do not count.
-  // At least 1 if there is a limit.
+  // The number of sends, edits, reactions and pins that are allowed at once after an idle period. Retractions
+  // do not count. At least 1 if there is a limit.
   std::uint32_t burst = 0;
   bool operator==(const RateLimit&) const = default;
 };
@@ -107,8 +107,9 @@ struct Hook {
   // bot.
   bool mentions_only = false;
   bool is_enabled = true;
-  // For an incoming hook, the hash_link_code() of the token in its URL. For the other kinds, random bytes
-  // from which a node derives the hook's signing secret, together with a key that is not in this table.
+  // For an incoming hook, the hash_link_code() of the token in its URL. For the other kinds, a random salt. A
+  // node derives the hook's signing secret from this salt and the cluster's root key, which is not in the
+  // table `hook`.
   LinkHash secret;
   bool operator==(const Hook&) const = default;
 };
@@ -158,7 +159,8 @@ struct PushDevice {
 [[nodiscard]] std::uint64_t hash_idempotency_key(std::string_view key);
 
 // If the message `body` runs the slash command `name`, returns the rest of the body without surrounding white
-// space. Such a body starts with a slash and the name, in any case, followed by white space or by nothing.
+// space. Such a body starts with a slash and the name, followed by white space or by nothing. The name is not
+// case-sensitive.
 [[nodiscard]] std::optional<std::string_view> command_arguments(std::string_view body, std::string_view name);
 
 }  // namespace parley::chat

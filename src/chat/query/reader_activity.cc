@@ -19,8 +19,9 @@ std::uint64_t list_key(const SavedRow& row) { return row.saved_at.value(); }
 std::size_t listed_bytes(const Message& message) { return message.size_bytes(); }
 std::size_t listed_bytes(const ActivityItem& item) { return item.message.size_bytes(); }
 
-// Returns one page of a list in descending order of keys. `fetch(key, limit)` must return the rows below
-// `key`, and `to_item(row)` must return nullopt for a row that the caller cannot see.
+// Returns one page of a list in descending order of keys. `fetch(key, limit)` must return the rows whose
+// list_key() is below `key`. `to_item(row)` must return nullopt for a row that the viewing account cannot
+// see.
 template <class Item>
 base::Result<Page<Item>> page_of_visible(const PageScope& scope, const PageRequest& request, auto fetch,
                                          auto to_item) {

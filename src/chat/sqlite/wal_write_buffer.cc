@@ -27,8 +27,9 @@ int WalWriteBuffer::write(sqlite3_file& file, std::size_t at, std::string_view b
   }
   const bool is_frame_header = bytes.size() == kFrameHeaderBytes;
   if (bytes_.empty()) {
-    // Only a frame header may start the buffer. The header of a commit's last frame flushes the buffer. That
-    // frame's page must then be written directly, because no later write of the commit would flush it.
+    // If the buffer is empty, anything but a frame header goes directly to the file. This matters for the
+    // last frame of a commit. SQLite writes that frame's header first, which flushes the buffer, and then
+    // writes the frame's page. If the page were buffered, no later write of the commit would flush it.
     if (!is_frame_header) {
       return write_to_file(file, at, bytes);
     }

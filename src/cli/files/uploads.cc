@@ -12,11 +12,13 @@ namespace parley::cli {
 namespace {
 
 // Given the request id of the write that uses the files, such as a SendMessage, returns the request id for
-// creating file number `file_index`. The last seven bytes change, so the result does not collide with ids
-// that a script makes by counting up.
+// creating file number `file_index`. A script may make its ids by counting up, so that they differ only at
+// the very end. This function changes all of the last seven bytes, so the result does not collide with such
+// ids.
 //
 // The function also works in reverse: given a file's request id, it returns the write's. upload_one() needs
-// the reverse if there is no --request-id, because the client then generates the id for the first file.
+// the reverse if there is no --request-id. The client library then generates the first file's request id, and
+// upload_one() derives the write's request id from it.
 std::string derive_request_id(const std::string& request_id, std::size_t file_index) {
   base::RequestId id = *base::parse_request_id(request_id);
   for (std::size_t at = 9; at < id.bytes.size(); ++at) {
@@ -58,9 +60,10 @@ base::Result<void> upload_one(CliContext& context, const LocalFile& local, const
                                      progress.set_text(format_transfer_progress(file, offset_bytes));
                                      return local.read(offset_bytes, size_bytes);
                                    });
-  // NOT_FOUND means that the file has been deleted in the cluster. If this command is a retry, its earlier
-  // run may already have uploaded the file and made the write that uses it, such as a SendMessage. So
-  // continue, and let the retry of that write report the outcome.
+  // NOT_FOUND means that the file has been deleted in the cluster. That does not prove that the CLI command
+  // has failed. If this run is a retry, an earlier run may have uploaded the file and made the write that
+  // uses it, such as a SendMessage, before the file was deleted. So continue, and let that write report the
+  // outcome.
   return !done && done.error().code == base::Code::not_found ? base::Result<void>() : done;
 }
 
@@ -71,8 +74,8 @@ std::expected<std::vector<LocalFile>, ExitCode> open_upload_files(RpcHelper& rpc
   if (!limits) {
     return std::unexpected(limits.error());
   }
-  // Do not check a retry against the chat's current limit on file size. An admin may have lowered that limit
-  // since the first attempt, which may have succeeded.
+  // With --request-id, this run may be a retry. Do not check a retry against the chat's current limit on file
+  // size. The first attempt may have succeeded, and an admin may have lowered the limit afterwards.
   const std::uint64_t limit_bytes = args.request_id.empty() ? limits->file_bytes() : base::kMaxFileBytes;
   std::vector<LocalFile> files;
   for (const std::string& path : args.paths) {
@@ -108,8 +111,9 @@ ExitCode with_uploads(RpcHelper& rpc, const UploadArgs& args,
            : context.interrupt_signal() != 0 ? ExitCode::unavailable
                                              : code;
   }
-  // A request id on the command line means that the user may be retrying an earlier command. This run failed
-  // before it sent the write, so the outcome of the earlier command is still unknown.
+  // A request id on the command line means that the user may be retrying an earlier run of this CLI command.
+  // This run failed before it sent the write that uses the files, so the outcome of the earlier run is still
+  // unknown.
   if (code == ExitCode::unavailable && !args.request_id.empty()) {
     return context.report_unknown_outcome(
         {base::outcome_unknown(base::Code::unavailable, "UPLOAD_UNFINISHED", "the upload did not finish"),

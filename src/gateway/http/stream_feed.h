@@ -54,9 +54,10 @@ class StreamFeed {
   void on_blocked(Time now);
   void on_drained() { cut_off_deadline_.reset(); }
 
-  // Returns true if the client has run out of time to read the rest of a stream that has finished, or that
-  // was cut off (ended with an error because the client reads too slowly). The connection then aborts the
-  // stream, unless it is a download.
+  // A client has limited time to read the rest of a stream after the stream has finished or was cut off. (A
+  // stream is cut off, which ends it with an error, if its client reads too slowly.) Returns true if that
+  // time has run out. The connection then aborts the stream. Downloads are exempt: the connection aborts a
+  // download only if it makes no progress.
   [[nodiscard]] bool is_client_too_slow(Time now) const;
   // Returns true if the call's own deadline has passed. on_deadline() then ends the stream with
   // DEADLINE_EXCEEDED and clears the deadline.

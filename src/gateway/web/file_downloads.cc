@@ -26,8 +26,8 @@ Response download_error_response(const base::Error& error) {
 
 // Like to_http_chunk(), but pads the size line to 64 bytes, so that the copy of `data` keeps its alignment.
 // On AMD processors, a large copy is several times slower if its source and target are aligned differently.
-// StreamFeed requires this framing for every stream, but strips it from a download, which has a
-// Content-Length. So the padding is never sent.
+// StreamFeed requires the messages of every stream to be framed as HTTP chunks. A download has a
+// Content-Length, however, so StreamFeed strips the framing again, and the padding is never sent.
 std::string to_aligned_http_chunk(std::string_view data) {
   std::string chunk = fmt::format("{:062x}\r\n", data.size());
   chunk.reserve(chunk.size() + data.size() + 2);

@@ -9,13 +9,13 @@
 
 namespace parley::importer {
 
-// Appends a line to the message's text which says that a file is missing, and records `reason`. The line
-// keeps a message that consisted only of that file from disappearing.
+// Appends a line such as "(The file a.png was not imported.)" to the message's text, and records `reason` in
+// `report`. Without this line, a message that consisted only of that file would disappear.
 void note_skipped_file(Message& message, std::string_view file_name, Reason reason, Report& report);
 
 // Drops oversized files and the reactions that Parley cannot store, corrects file names, and splits a message
-// with too much text or too many files into several. Only the first of these keeps the key, the pin and the
-// reactions. The report lists the changes under the title `conversation`.
+// with too much text or too many files into several messages. After a split, only the first message keeps the
+// original's import key, pin and reactions. The report lists the changes under the title `conversation`.
 [[nodiscard]] std::vector<Message> fit_to_limits(Message message, std::string_view conversation,
                                                  Report& report);
 

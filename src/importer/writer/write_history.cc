@@ -60,8 +60,9 @@ class ConversationWriter {
   Status begin() { return placement_.load(); }
 
   Status add(Message message) {
-    // observe() chooses the messages that mark where each member's hidden past ends. Do not pass it a message
-    // of an erased person, because messages_.add() will not import that message.
+    // In a room that hides its past, observe() finds the first message that each member may see. That message
+    // is later looked up in the destination, so it must be imported. messages_.add() does not import the
+    // messages of an erased person, so observe() must not receive them.
     if (!context_.accounts.is_erased(context_.accounts.id_of(message.author))) {
       members_.observe(message);
     }

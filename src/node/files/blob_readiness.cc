@@ -19,7 +19,8 @@ bool BlobReadiness::observe(const NodeStatus& status, std::optional<std::uint32_
   const std::scoped_lock lock(mutex_);
   const bool has_returned = was_absent_ && !is_absent;
   // An upload succeeds once enough voters have stored it, so a learner may lack recent uploads. A node that
-  // has just become a voter must therefore fetch the missing chunks again before it reports ready.
+  // has just become a voter must therefore check once more for missing chunks, and fetch them, before it
+  // reports ready.
   const bool was_promoted = !was_voter_ && is_voter && !is_absent;
   was_absent_ = is_absent;
   was_voter_ = is_voter;

@@ -36,8 +36,8 @@ class Bootstrapper {
  public:
   // `cluster_list` is the `--cluster` list, sorted by id. If it is empty, this node never bootstraps. If it
   // names only this node, the node bootstraps a cluster of one. `stored_record` is entry 1, if this node's
-  // log has it. `former_members` are further nodes that must report an empty log first
-  // (BootstrapGuard::must_be_empty).
+  // log has it. `former_members` are nodes of this machine's previous cluster that are not in `cluster_list`.
+  // They too must report an empty log before this node bootstraps (BootstrapGuard::must_be_empty).
   Bootstrapper(raft::Member self, std::vector<ListedNode> cluster_list,
                std::optional<raft::BootstrapRecord> stored_record,
                std::vector<base::NodeId> former_members = {});
@@ -61,8 +61,9 @@ class Bootstrapper {
   void on_stored(const raft::BootstrapRecord& record);
   [[nodiscard]] bool is_bootstrapped() const { return stored_.has_value(); }
   [[nodiscard]] std::size_t empty_peer_count() const { return empty_peers_.size(); }
-  // Returns and clears the queue of peers to which entry 1 should be offered. A peer that entry 1 names is
-  // queued whenever it sends a Hello without a cluster id.
+  // Returns and clears the queue of peers to which entry 1 should be offered. A Hello without a cluster id
+  // shows that its sender has an empty log. Each such Hello queues its sender, if entry 1 lists the sender as
+  // a member.
   [[nodiscard]] std::vector<raft::Member> take_offers();
   // Queues an offer of entry 1 again because it could not be sent. This usually happens when the peer's Hello
   // arrives before the outgoing link to `peer` is up. Only a Hello triggers a new offer, and the peer may

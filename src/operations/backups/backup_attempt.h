@@ -30,7 +30,8 @@ using BackupAttemptResult = std::expected<GoodBackup, std::string>;
 // - If only the pruning fails, the attempt succeeds with a warning.
 // - If the write fails because a disk is full, and the repository may be on that disk, the attempt still
 //   prunes the repository and collects its garbage.
-// - After a failure without pruning, the new objects stay in the repository for the next attempt to use.
+// - If the write fails for any other reason, the attempt prunes nothing. The objects that it has written stay
+//   in the repository, and the next attempt can use them.
 [[nodiscard]] BackupAttemptResult run_backup_attempt(const BackupAttempt& attempt,
                                                      const std::stop_token& stop);
 // Like the function above, but writes to `access` instead of the store that the settings describe.

@@ -23,12 +23,13 @@ void adopt_record(BackupRecord& record, const base::ClusterId& cluster_id);
 [[nodiscard]] std::int64_t next_attempt_unix_s(const BackupRecord& record, std::int64_t interval_s,
                                                std::int64_t now_unix_s);
 
-// Returns how long this node waits before it claims a due backup. The delays rank the nodes:
+// Returns how long this node waits before it claims a due backup. The node with the shortest delay claims the
+// backup first, so the delays put the nodes in this order:
 // - First comes the node at which the operator requested the backup, or else the node that made the last one.
 //   If each node backs up to its own disk, successive backups thus go to the same repository, and can be
 //   incremental.
-// - A node that lacks blobs, or that has failed since the last good backup, moves back in this order, unless
-//   the operator requested the backup at that node.
+// - A node that lacks blobs, or whose own backup attempt has failed since the last good backup, moves back in
+//   this order, unless the operator requested the backup at that node.
 [[nodiscard]] std::int64_t claim_delay_s(const BackupRecord& record, const node::NodeStatus& status,
                                          std::int64_t interval_s);
 

@@ -9,7 +9,8 @@ namespace parley::operations {
 namespace {
 
 // The name of the cluster record that holds the progress of a CA rotation. The record's value is text with
-// one field on each line: the field's name, and then its values. A reader ignores unknown fields.
+// one field on each line: the field's name, and then its values. Unknown fields are ignored when the record
+// is parsed.
 constexpr std::string_view kRotationRecordName = "ca_rotation";
 
 std::string node_ids_to_text(const std::set<base::NodeId>& ids) {

@@ -15,9 +15,10 @@ struct Candidacy {
   std::uint32_t priority = 0;  // Config::priority. The highest priority should lead.
   // Whether the node's disk and state machine are healthy enough to lead (LeaderEligibility::is_fit()).
   bool is_fit = true;
-  // True if the node has enough free disk space and an intact state. A leader that is not sound tries to hand
-  // over to a sound voter. Empty if the node has not reported this value, or if the caller has discarded the
-  // report as outdated, as Parley does on becoming the leader.
+  // Whether the node is *sound*, which means that it has enough free disk space and an intact state. A leader
+  // that is not sound tries to hand over to a sound voter. Empty if the node has not reported this value, or
+  // if the caller has discarded the report as outdated. For example, a Parley node discards its peers' values
+  // when it becomes the leader.
   std::optional<bool> is_sound{};
   bool operator==(const Candidacy&) const = default;
 };

@@ -20,10 +20,11 @@ namespace parley::raft {
 
 class RankedCampaign {
  public:
-  // `election_timeout_us` is the core's minimum election timeout. The last early campaign starts shortly
-  // after that much time has passed since begin(). The reason is that a follower that is still connected to
-  // the leader ignores pre-vote requests until its lease expires, and a lease lasts one election timeout.
-  // After the last early campaign, only the core's own election timer applies.
+  // `election_timeout_us` is the core's minimum election timeout. RankedCampaign schedules its last attempt
+  // slightly more than one such timeout after begin(). All earlier attempts may fail, because another
+  // follower may still be connected to the leader. That follower ignores pre-vote requests until its lease
+  // expires, and a lease lasts one election timeout. After the last attempt, only the core's own election
+  // timer applies.
   RankedCampaign(std::uint64_t seed, std::int64_t election_timeout_us);
 
   // Schedules the first attempt. Call this after Core::forget_leader(), when the connection to the leader

@@ -50,8 +50,9 @@ class LogChecker {
     before_restore_.emplace(member, disks_.at(member));
   }
 
-  // A node is sending `message`. Checks that a vote or an acknowledgement is backed by the sender's disk, and
-  // that an append respects the flow limits.
+  // A node is sending `message`. Checks that the sender has stored a vote before sending it, and has stored
+  // entries before acknowledging them. Also checks that an append request respects the size limits in
+  // raft::FlowConfig.
   void on_send(const raft::Message& message);
   // Records that the entry at committed() + 1 has `term`, and was committed by the leader of `committed_in`.
   void on_commit(raft::Term term, raft::Term committed_in) { committed_.push_back({term, committed_in}); }
@@ -66,10 +67,10 @@ class LogChecker {
   // Returns the configurations that may be in effect: the newest committed one, and all that any node has
   // queued for its disk at an index above committed().
   [[nodiscard]] std::vector<raft::Configuration> possible_configurations() const;
-  // Returns true if `voters` are the voters of a configuration from `index` on. The entry at `index` must be
-  // committed. The configuration in effect at that entry counts. So does each later one that any node has
-  // queued for its disk, even if it was never committed. For a joint configuration, only the incoming voters
-  // count.
+  // Returns true if one of these configurations has exactly the given `voters`:
+  // - The configuration that was in effect at `index`. The entry at `index` must be committed.
+  // - Any later configuration that a node has queued for its disk, even if it was never committed.
+  // For a joint configuration, only the incoming voters are compared.
   [[nodiscard]] bool were_voters_at_or_after(raft::Index index, const Voters& voters) const;
   // Returns true if the member's disk was wiped or restored from an old copy, or if the member never started.
   [[nodiscard]] bool is_lost(const raft::Member& member) const;

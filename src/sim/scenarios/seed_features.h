@@ -1,8 +1,8 @@
 // Decides, from the seed alone, which clients and optional features a random-fault run includes.
 //
 // Turning a feature on or off changes everything that happens in a run, so a seed may stop finding a bug that
-// it is known to find. The rule for a new feature must therefore leave out the seeds up to kLastFrozenSeed
-// and the seeds in tests/sim/seeds.txt.
+// it is known to find. When you add a feature to features_of(), it must therefore stay off for the seeds up
+// to kLastFrozenSeed and for the seeds in tests/sim/seeds.txt.
 #pragma once
 
 #include <cstdint>
@@ -32,8 +32,9 @@ struct SeedFeatures {
   // SimulatedClients::enable_extra_commands). This tests raising the format under faults.
   bool sends_extra_commands = false;
 
-  // The run includes the ActivityClient. Its commands raise the state format at once, so only half of the
-  // runs with `sends_extra_commands` include this client. The other half can then test the older formats.
+  // The run includes the ActivityClient. Its commands raise the state format immediately, so such a run
+  // cannot test the older formats. Only half of the runs with `sends_extra_commands` therefore include this
+  // client, and the other half can test the older formats.
   bool checks_activity = false;
 
   // The run includes the IntegrationClient, which uses bots, hooks and push.

@@ -55,9 +55,10 @@ TEST(SearchWords, DoNotChangeTheStoredKeysOfDisplayNames) {
   EXPECT_EQ(check_display_name("Cœur™ Søren й C++ ١ ک 산")->key, "cœurtmsorenиc١ک\u1109\u1161\u11ab");
 }
 
-// Returns the words of `text` by the general Unicode rules. search_words() skips those rules for plain ASCII
-// between spaces, so this function turns the text into a single non-ASCII piece with the same words: it
-// replaces the spaces with commas, and appends a non-ASCII dash.
+// Returns the words of `text` by the general Unicode rules. search_words() splits its input into pieces at
+// spaces, and skips those rules for a piece that is plain ASCII. To prevent that, this function replaces the
+// spaces with commas, and appends a non-ASCII dash. The text is then a single non-ASCII piece with the same
+// words.
 std::string words_by_general_rules(std::string text) {
   std::ranges::replace(text, ' ', ',');
   return search_words(text + ",—");

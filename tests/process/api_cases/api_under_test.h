@@ -17,8 +17,8 @@ namespace parley::testing {
 class ApiUnderTest {
  public:
   virtual ~ApiUnderTest() = default;
-  // Calls `method`, such as "SendMessage". Like a real client, retries for up to a minute while the nodes do
-  // not respond or report that they are unavailable.
+  // Calls `method`, such as "SendMessage". Like a real client, retries for up to a minute while the nodes
+  // either report that they are unavailable or do not respond.
   [[nodiscard]] virtual base::Result<void> call(const std::string& method, const std::string& token,
                                                 const google::protobuf::Message& request,
                                                 google::protobuf::Message& response) = 0;
