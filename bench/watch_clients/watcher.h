@@ -1,7 +1,8 @@
 // A Watcher is the client's side of one account's watch. It checks the responses, and remembers the position
-// from which to resume. The body of each message must begin with "SEQUENCE DESTINATION ". The destination
-// names the room or the recipient, and the sequence number counts its messages from 1. A watcher can thus
-// detect a missing, repeated or misdirected message by itself. Not thread-safe.
+// from which to resume. The body of each message must begin with "SEQUENCE DESTINATION ". DESTINATION is the
+// message's room or recipient. The messages to each destination are numbered 1, 2, 3 and so on, and SEQUENCE
+// is that number. A watcher can thus detect a missing, repeated or misdirected message by itself. Not
+// thread-safe.
 #pragma once
 
 #include <chrono>
@@ -30,8 +31,8 @@ struct WatchTally {
   std::chrono::steady_clock::time_point last_served_at;
 };
 
-// Parses the responses of all watchers. Thousands of watchers receive the same bytes in a row, so the parser
-// keeps its last result.
+// Parses the responses of all watchers. Thousands of watchers receive the same bytes one after another. The
+// parser therefore keeps its last result, and returns that result again if the next input is identical.
 class ResponseParser {
  public:
   // Returns null if `bytes` is invalid. The result is valid until the next call.

@@ -86,9 +86,11 @@ Result<Descriptor> recover_descriptor(ObjectStore& store, const Error& damage, c
              : fail(ErrorKind::damaged, damage.message + ", and no backup has an intact copy of it");
 }
 
-// Sorts by the time in the name, and by log position within one second. A clock can be wrong, but a cluster's
-// log position only grows. So a backup's time is capped at the times of the same cluster's backups with
-// higher positions, which keeps each cluster's backups in log order.
+// Sorts the backups by the time in their names, and by log position within one second. A clock can be wrong,
+// but a cluster's log position only grows, so the backups of one cluster must stay in log order. To keep that
+// order, a backup is sorted as if its time were no later than the time of any backup of the same cluster with
+// a higher position. For example, a backup from 11:00 at position 100 is treated as being from 10:00 if the
+// backup at position 200 is from 10:00.
 void sort_newest_first(std::vector<ListedBackup>& backups) {
   std::ranges::stable_sort(backups, std::greater(), [](const ListedBackup& backup) {
     return backup.summary ? backup.summary->contents.position.value() : UINT64_MAX;

@@ -14,8 +14,9 @@ namespace {
 
 constexpr int kStderrTimeout_ms = 500;  // How long to wait for stderr to become writable.
 
-// Arms a timer that aborts the process after 5 seconds. Writing the error message can block forever if stderr
-// is a shared pipe that another writer fills between poll() and write().
+// Arms a timer that aborts the process after 5 seconds. stop_process() writes an error message before it
+// aborts, and the timer ends the process even if that write blocks. The write can block forever if stderr is
+// a shared pipe that another writer fills between poll() and write().
 void schedule_abort() {
   sigevent event{};
   event.sigev_notify = SIGEV_SIGNAL;

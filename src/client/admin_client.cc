@@ -27,7 +27,8 @@ constexpr std::chrono::milliseconds kMaxBootstrapWait{5'000};
 constexpr std::chrono::milliseconds kAdminRetryPause{50};
 
 // Returns how long to keep retrying after `error`, measured from the start of the call. At least half of the
-// timeout is left for the last attempt, because a write that times out has an unknown outcome.
+// timeout is left for the last attempt. An attempt with little time left could time out, and the outcome of a
+// write would then be unknown.
 std::chrono::milliseconds retry_period(const base::Error& error, const AdminCallOptions& call) {
   if (error.reason == "NOT_FOUNDED") {
     return std::min(kMaxBootstrapWait, call.timeout / 2);

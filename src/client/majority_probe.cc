@@ -12,8 +12,9 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// The first probe waits until the watched node's data would be this old without further updates. An election
-// is shorter than this period, so an election alone does not move a watch to another node.
+// The delay before the first probe, measured from the time at which the watched node's data was last known to
+// be up to date. An election is shorter than this period, so an election alone does not move a watch to
+// another node.
 constexpr milliseconds kGracePeriod{3'000};
 // A watch tries to leave even a writable node once the node's data is this old. For example, a node with a
 // stalled disk still forwards writes to the leader, but sends no events for them. The watch moves only to a
@@ -65,8 +66,9 @@ void MajorityProbe::on_heartbeat(const v1::Heartbeat& heartbeat, Time now) {
   failed_probes_ = 0;
   cluster_id_ = heartbeat.as_of().cluster_id();
   // The watched node may recover soon, so wait before probing another node. The wait is kGracePeriod minus
-  // the current age of the watched node's data. Later heartbeats do not extend the wait: if they show fresh
-  // data but the watched node is still not writable, that node has some other problem.
+  // the current age of the watched node's data. Later heartbeats do not extend the wait, even if they show
+  // fresh data. A node that has fresh data but is still not writable has a problem other than a lost
+  // majority, and the watch should leave that node too.
   due_ = now + kGracePeriod - std::min(kGracePeriod, age_of(heartbeat.as_of()));
 }
 

@@ -19,8 +19,8 @@ enum class UrlSource : std::uint8_t {
   // admin chose. The URL must use HTTPS, and each address of its host must be public or allowed by the
   // operator.
   api,
-  // The URL comes from the node's settings, or a server that the operator chose returned it. The URL may use
-  // HTTP and may lead to a private address.
+  // The URL comes from the node's settings, or from the response of a server that the operator chose. The URL
+  // may use HTTP and may lead to a private address.
   settings,
 };
 

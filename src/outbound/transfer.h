@@ -1,6 +1,7 @@
-// A Transfer is one attempt at a request, prepared for libcurl. Its owner runs handle() in a libcurl multi
-// handle, removes it from there, and then takes the result. The transfer opens new connections only to the
-// addresses in its Destination, or to the proxy. Not thread-safe.
+// A Transfer is one attempt at a request, prepared for libcurl. handle() returns the transfer's libcurl easy
+// handle. The transfer's owner adds the easy handle to a multi handle and runs it. Afterwards the owner
+// removes the easy handle from the multi handle, and then calls take_result(). The transfer opens new
+// connections only to the addresses in its Destination, or to the proxy. Not thread-safe.
 #pragma once
 
 #include <curl/curl.h>
@@ -36,8 +37,9 @@ class Transfer {
 
   // `code` is the result with which libcurl ended the transfer. Call this method only once.
   [[nodiscard]] Result take_result(CURLcode code);
-  // Returns true if the owner should repeat the request without the destination's first address. Normally
-  // libcurl tries all addresses itself, but it can pass only one address to a proxy.
+  // Returns true if the caller should remove the first address from the Destination, and repeat the request
+  // with a new Transfer. This is needed only with a proxy, because libcurl can pass only one address to a
+  // proxy. Without a proxy, libcurl tries all addresses of the Destination itself.
   [[nodiscard]] bool may_try_next_address(const Result& result) const;
 
  private:

@@ -25,8 +25,9 @@ namespace parley::parleyd {
 // Returns the file system's magic number from statfs(), or 0 if the call fails.
 [[nodiscard]] std::uint64_t file_system_type(const std::string& path);
 
-// Returns a warning if `type` is a file system that other machines can also mount, and nullopt otherwise. On
-// such a file system, the mount options decide whether the node's lock keeps other machines out.
+// Returns a warning if `type` is a file system that other machines can also mount, and nullopt otherwise. A
+// node locks its data folder to keep other processes out. On such a file system, the mount options decide
+// whether that lock also keeps out processes on other machines.
 [[nodiscard]] std::optional<std::string> shared_folder_warning(const std::string& path, std::uint64_t type);
 
 // Returns true if `name` is one of the files or folders that mark a removed node, a wipe or a restore.

@@ -47,8 +47,8 @@ bool write_all(int file, std::string_view text) {
 
 }  // namespace
 
-// The state that the writer thread uses. The thread shares ownership, because it may outlive the
-// StderrLogWriter.
+// The state that the writer thread uses. The thread and the StderrLogWriter own this state together, because
+// the thread may outlive the StderrLogWriter.
 class StderrLogWriter::Queue {
  public:
   explicit Queue(StderrLogWriterOptions options)
@@ -96,8 +96,9 @@ void StderrLogWriter::Queue::push(std::string_view line) {
     if (stopping_) {
       return;
     }
-    // After one line is dropped, later lines are dropped too until the writer thread takes this batch. The
-    // gap is then contiguous, and its report appears at the right point in the output.
+    // After one line is dropped, later lines are dropped too until the writer thread takes the lines in
+    // `waiting_`. All dropped lines thus come after the last line in `waiting_`. The writer thread reports
+    // the number of dropped lines after that line, which is exactly where they are missing from the output.
     if (waiting_.dropped > 0 || !has_capacity(line.size())) {
       ++waiting_.dropped;
     } else {

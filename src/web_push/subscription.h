@@ -24,8 +24,9 @@ struct SubscriptionError {
 class Subscription {
  public:
   // Validates the fields as a browser reports them. The keys may be in base64url or base64, with or without
-  // padding, and white space around a field is ignored. The endpoint's address is not checked here: a name
-  // can change its addresses, so the outbound layer checks them for every request.
+  // padding, and white space around a field is ignored. This function does not check the IP addresses of the
+  // endpoint's host. A host name can resolve to other addresses later, so the outbound layer checks the
+  // addresses for every request.
   [[nodiscard]] static std::expected<Subscription, SubscriptionError> parse(std::string_view endpoint,
                                                                             std::string_view p256dh,
                                                                             std::string_view auth);

@@ -32,8 +32,8 @@ using ::testing::IsEmpty;
 constexpr const char* kTimeout_s = "60";
 // Once the log has grown by this many entries, the benchmark has created its accounts and received an
 // acknowledgement. Each of its 64 clients waits for an acknowledgement before it sends its next message, so
-// at most 64 messages precede the first acknowledgement. The number is well above 64, because an election can
-// put a message into the log more than once.
+// at most 64 messages precede the first acknowledgement. This constant is well above 64, because an election
+// can put a message into the log more than once.
 constexpr std::uint64_t kEntriesUntilAck = 300;
 
 // Parses one JSON object that `parley bench` printed.
@@ -189,8 +189,10 @@ TEST_F(BenchSuite, FailoverReportNamesOldAndNewLeader) {
        cluster_.servers(), "--json", "--timeout", kTimeout_s, "bench", "failover", "--warmup", "0"});
   std::optional<Process> failover;
   int killed = 0;
-  // The benchmark reports changes of leader in quick succession as one change, which names only the first and
-  // the last leader. So start over if an election precedes the kill.
+  // The test kills the leader below, and expects the benchmark to report a change from that leader to a new
+  // one. But if the leader changes several times in quick succession, the benchmark reports a single change,
+  // which names only the first and the last leader. An election just before the leader is killed could thus
+  // hide the killed node from the report. So restart the benchmark if an election has happened.
   for (int attempt = 1;; ++attempt) {
     const std::uint64_t term = cluster_.leader_term();
     const std::uint64_t before = applied();

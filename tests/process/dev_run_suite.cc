@@ -37,8 +37,9 @@ using ::testing::SizeIs;
 
 constexpr std::chrono::minutes kWaitTimeout{2};
 
-// Returns whether `pid` is a running parleyd. It checks the command line, because the id may have been reused
-// and an exited process has an empty command line.
+// Returns whether `pid` is a running parleyd. It checks the command line, which rules out two other cases:
+// - Another program has reused the id.
+// - The process has exited but has not been reaped yet. Its command line is then empty.
 bool is_node(const std::string& pid) {
   std::ostringstream command;
   command << std::ifstream("/proc/" + pid + "/cmdline").rdbuf();

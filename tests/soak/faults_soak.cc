@@ -305,7 +305,7 @@ TEST_F(PowerFails, OnAllNodesAtOnceLosesNothing) {
 // 1. Two nodes (the lagging nodes) are isolated. The other three, a bare majority, acknowledge a write.
 // 2. One of those three (the victim) loses power, and the other two (the holders) are isolated.
 // 3. The lagging nodes are reconnected, and the victim restarts.
-// 4. These three nodes elect a leader, which must have the write.
+// 4. The victim and the two lagging nodes elect a leader, which must have the write.
 class PowerFailsAtOne : public PowerFails {
  protected:
   using NodeAction = std::function<void(int node)>;
@@ -357,9 +357,10 @@ class PowerFailsAtOne : public PowerFails {
   }
 
   // Sends a message through the bare majority, and returns its position, or 0 if it was not acknowledged. The
-  // lagging nodes must miss the message, but the kernel of a frozen node still receives appends, which the
-  // node processes when it is thawed. So this first sends filler messages, one at a time, until the leader
-  // has reached its limit of appends in flight and sends no more entries to those nodes.
+  // lagging nodes must miss the message. One test isolates them by freezing them, but the kernel of a frozen
+  // node still receives appends, which the node processes when it is thawed. This method therefore first
+  // sends filler messages, one at a time, until the leader has reached its limit of appends in flight and
+  // sends no more entries to the lagging nodes.
   [[nodiscard]] std::uint64_t send_to_bare_majority(const Roles& roles, const std::string& body) {
     const auto sender = cluster_.client({roles.holders[0], roles.holders[1], roles.victim});
     sender->set_token(sender_token_);
@@ -371,8 +372,9 @@ class PowerFailsAtOne : public PowerFails {
     return send_text(*sender, "recipient", body);
   }
 
-  // Returns whether the node's log ends before `position` and its configuration still has five voters. First
-  // waits until the node reports no leader, because by then it has processed any delayed appends.
+  // Returns whether the node's log ends before `position` and its configuration still has five voters. With
+  // fewer voters, the nodes that stored the write would not be a bare majority. The method first waits until
+  // the node reports no leader, because by then the node has processed any delayed appends.
   [[nodiscard]] bool has_missed(int node, std::uint64_t position) {
     std::optional<v1::GetStatusResponse> status;
     const bool is_leaderless = wait_until([&] {

@@ -1,7 +1,7 @@
 // ObjectCodec turns contents into stored objects and back: it compresses them, and either encrypts them or
 // adds a checksum. It also derives the objects' ids. docs/backup-repository.md specifies the format.
 //
-// The messages of errors do not name the object, which the caller must add. Thread-safe.
+// Error messages do not include the object's name, so the caller must add that name. Thread-safe.
 #pragma once
 
 #include <array>

@@ -9,8 +9,8 @@
 namespace parley::chat {
 namespace {
 
-// The commands that a bot may run. Every other command with a request id is refused, so such a command that
-// is added later stays closed to bots until it is listed here.
+// The commands that a bot may run with one of its tokens. Every other command from a bot is refused. When a
+// new command is added to Parley, bots therefore cannot run it until it is listed here.
 using CommandsForBots =
     boost::mp11::mp_list<SendMessage, ChangeMessage, MarkRead, DeleteMessages, SetMemberState,
                          MarkActivityRead, MarkUnread, FollowThread, MarkThreadRead, SaveMessage, CreateFile,
@@ -69,8 +69,9 @@ CommandResult CommandExecutor::apply(const CreateBot& command) {
     return refuse(Verdict::too_many_bots);
   }
   const AccountId bot(position_.value());
-  // The password version stays none. A LogIn command must name a version that is not none, so it can never
-  // succeed for a bot.
+  // A bot has no password, so its password version stays none. A LogIn command succeeds only if it names the
+  // account's password version, and a LogIn that names none is malformed. No LogIn can thus succeed for a
+  // bot.
   store_.accounts.insert(
       {.id = bot, .name = command.name, .alive = true, .created_at_unix_ms = wall_unix_ms()}, "");
   store_.bots.put({bot, command.starts_conversations});
@@ -135,8 +136,8 @@ CommandResult CommandExecutor::apply(const SetBotRoom& command) {
   }
   append_bot_audit_entry(command.remove ? AuditAction::removed_bot_from_room : AuditAction::added_bot_to_room,
                          actor, command.bot, command.room.value());
-  // The operator has no account to show as the event's author. With the bot as the author, clients show that
-  // the bot joined or left.
+  // If the command comes from the operator, who has no account, the bot is recorded as the event's author.
+  // Clients then show that the bot joined or left.
   record_event({.author = actor.is_none() ? command.bot : actor,
                 .request_id = actor.is_none() ? base::RequestId{} : command.request.id,
                 .payload = EventRecord::RoomPayload{
@@ -160,8 +161,8 @@ CommandResult CommandExecutor::apply(const SetBotToken& command) {
   if (const auto bot = bot_to_administer(command.principal, command.bot); !bot) {
     return refuse(bot.error());
   }
-  // A hash that is in use means that a node has put the same secret into two commands. One secret must never
-  // authenticate two callers.
+  // `command.hash` is the hash of the token's new secret. If a bot token or a session already has that hash,
+  // a node has put the same secret into two commands. One secret must never authenticate two callers.
   if (command.hash && (store_.bots.find_token(*command.hash) || store_.sessions.find(*command.hash))) {
     return refuse(Verdict::request_id_reused);
   }

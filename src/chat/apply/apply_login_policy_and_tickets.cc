@@ -13,8 +13,10 @@ bool CommandExecutor::is_recent_login(const Principal& principal) {
          (!device || wall_unix_ms() - device->at_unix_ms < kLoginWindow_ms);
 }
 
-// An admin may not target their own account, because a stolen session token would then be enough to change
-// how that account logs in.
+// Returns the `target` account of an admin's command that changes how a person logs in, for example by
+// removing their second factors. The target must not be the admin's own account. Changing one's own way of
+// logging in normally needs a recent login, but an admin's command does not. A stolen session token of an
+// admin would thus be enough to change how that admin logs in.
 std::expected<AccountId, Verdict> CommandExecutor::other_person_to_administer(
     const std::optional<Principal>& principal, const AccountRef& target) {
   if (!may_administer(principal)) {
@@ -63,7 +65,8 @@ CommandResult CommandExecutor::apply(const SetLoginPolicy& command) {
   return done(actor_of(command));
 }
 
-// Deleting or disabling an account and changing its password all erase the account's tickets, so this
+// An account's login tickets are erased when the account is deleted or disabled, and when its password
+// changes. If the ticket still exists, none of this has happened since the ticket was issued, so this
 // function need not check for those changes.
 CommandResult CommandExecutor::apply(const CompleteLogin& command) {
   const auto ticket = store_.factors.find_ticket(command.ticket, now_ms());
@@ -96,8 +99,9 @@ CommandResult CommandExecutor::apply(const CompleteLogin& command) {
   return open_session(*store_.accounts.find(ticket->account), command.session, logged_in_ms, deadline);
 }
 
-// Wrong codes block only the authenticator app. Recovery codes and passkeys cannot be guessed, so they keep
-// working while someone who knows the password is guessing.
+// After too many wrong codes, the account's authenticator app is blocked for a while. Recovery codes and
+// passkeys are never blocked, because they cannot be guessed. The user can thus still log in with them while
+// an attacker who knows the password is guessing the app's codes.
 Verdict CommandExecutor::use_second_factor(AccountId account, const CompleteLogin& command) {
   if (!command.recovery_hash.empty()) {
     return store_.factors.use_recovery_code(account, command.recovery_hash) ? Verdict::done
@@ -106,8 +110,8 @@ Verdict CommandExecutor::use_second_factor(AccountId account, const CompleteLogi
   const std::vector<StoredFactor> factors = store_.factors.of_account(account);
   const auto used = std::ranges::find(factors, command.factor, &StoredFactor::id);
   if (used != factors.end() && used->factor.kind == FactorKind::passkey) {
-    // A signature count that does not rise indicates a cloned key. A passkey without a counter, such as a
-    // typical synced passkey, always reports 0.
+    // A signature count that does not rise indicates a cloned key. This check is skipped while the stored
+    // count is 0, because a passkey without a counter, such as a typical synced passkey, always reports 0.
     if (used->factor.counter != 0 && command.counter <= used->factor.counter) {
       return Verdict::passkey_rejected;
     }

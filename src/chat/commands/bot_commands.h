@@ -75,8 +75,9 @@ struct DeleteBot {
   bool operator==(const DeleteBot&) const = default;
 };
 
-// Adds a bot to a room, or removes it. The command handles only one room, because a position can have only
-// one stored event and one entry in the audit log.
+// Adds a bot to a room, or removes it. The command handles only one room, because the change to each room
+// needs its own stored event and its own entry in the audit log. Both are identified by the command's
+// position, so a command can create only one of each.
 struct SetBotRoom {
   static constexpr std::uint32_t kNumber = 49;
   static constexpr StateFormat kSinceFormat = StateFormat::seventh;

@@ -2,9 +2,11 @@
 // weight is at most about 2 × `limit`. Private to src/chat. Not thread-safe.
 //
 // The cache consists of two maps, called generations. New and recently used entries are in the young
-// generation. When its weight reaches `limit`, it replaces the old generation, whose entries are dropped. The
-// cache only holds data that comes from the database, so its owner must clear it when a rollback makes that
-// data invalid.
+// generation. When the young generation's weight reaches `limit`, the old generation is dropped, and the
+// young generation becomes the old one.
+//
+// The cache holds only data that comes from the database. A rollback of the database can make that data
+// invalid, and the cache's owner must then clear the cache.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>

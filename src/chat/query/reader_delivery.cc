@@ -14,7 +14,7 @@ namespace parley::chat {
 namespace {
 
 // Whether the message is going to be erased with its room or its author. Such a message must not leave the
-// cluster, because Parley could not erase the copy.
+// cluster in a push or a call to a hook, because Parley cannot erase a copy outside the cluster.
 bool awaits_erasure(Store& store, const MessageFacts& message) {
   return store.erasures.is_deleted(message.location.conversation) ||
          store.erasures.are_messages_erased(message.sender);

@@ -30,8 +30,9 @@ class Script {
   [[nodiscard]] std::optional<Action> due_action(Time now, bool is_stable);
   // Advances to the next action. Until this is called, due_action() returns no later action.
   void advance(Time now);
-  // True if the current action first became due so long ago that it should be skipped if it is still
-  // impossible. An example is bring_back while no node is down.
+  // A due action may be impossible, such as bring_back while no node is down. The caller then tries it again
+  // later. Returns true if the current action has been due for so long that the caller should skip it
+  // instead.
   [[nodiscard]] bool should_skip(Time now) const;
   // Returns the upcoming action for display, or nullopt if the script has ended.
   [[nodiscard]] std::optional<Action> next() const;

@@ -456,8 +456,8 @@ void print_verdict(const DemoOptions& options, const Demo& demo, const LocalClus
 }  // namespace
 
 ExitCode run_demo(const DemoOptions& options) {
-  // SignalFd blocks the signals that it receives. It is created before any thread starts, so that every
-  // thread inherits the signal mask.
+  // SignalFd blocks signals such as SIGINT, and delivers them through a file descriptor instead. It is
+  // created before any thread starts, so that every thread inherits the signal mask.
   const cli::SignalFd signals;
   std::optional<Script> script;
   // Without the dashboard the demo reads no key presses, so the script must drive it.

@@ -59,8 +59,8 @@ base::Result<LocalFile> LocalFile::open(const std::string& path, std::uint64_t m
         usage_error(path + " is a folder; send an archive of it, or specify the files in it"));
   }
   file->size_bytes = static_cast<std::uint64_t>(file_status.st_size);
-  // Read the input into a temporary file if its size is not known in advance. That includes a size of zero,
-  // because files in /proc report zero although they have content.
+  // Read the input into a temporary file if its size is not known in advance. A reported size of zero is
+  // treated as unknown, because files in /proc report zero although they have content.
   if (is_stdin || !S_ISREG(file_status.st_mode) || file_status.st_size == 0) {
     file = spool_to_temp_file(*file, max_bytes);
   }

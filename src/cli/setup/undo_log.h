@@ -34,8 +34,8 @@ class UndoLog {
   void move_back_on_undo(const std::string& subfolder);
   void on_undo(Step step) { steps_.push_back(std::move(step)); }
 
-  // Reverses the changes, newest first. Stops at the first failure, because the earlier steps rely on the
-  // later ones having been reversed.
+  // Reverses the changes, newest first. Stops at the first failure, because reversing an older change relies
+  // on all newer changes having been reversed.
   [[nodiscard]] base::Result<void> undo();
 
  private:

@@ -1,6 +1,7 @@
-// OutputQueue holds the bytes that are waiting to be written, as a list of buffers that may be shared. Each
-// buffer keeps its charge against the budget for unread responses until it has been written completely. Not
-// thread-safe.
+// OutputQueue holds the bytes that are waiting to be written, as a list of buffers. A buffer may be shared
+// with other owners. A buffer may also come with a ResponseCharge, which counts its bytes against the
+// response budget (the memory limit for unread responses). The queue holds that charge until the buffer has
+// been written completely. Not thread-safe.
 #pragma once
 
 #include <algorithm>

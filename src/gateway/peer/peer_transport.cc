@@ -27,8 +27,9 @@ std::string sanitize_for_log(std::string text) {
 }  // namespace
 
 // Returns the log line for a Hello that this node has rejected. The line is a warning, unless the peer is
-// asking to join. Every join begins with a rejected Hello, which this node forwards to the leader, so that
-// case is only information. If the join then fails, the joining node logs a warning itself.
+// asking to join. Every join begins with a rejected Hello, which this node forwards to the leader. Such a
+// rejection is normal, so its line has the level `info`. If the join then fails, the joining node logs a
+// warning itself.
 PeerLogLine PeerContext::describe_rejection(const node::Hello& peer, const std::string& address,
                                             const std::string& reason) const {
   const bool is_join = hello.has_cluster_id() && !peer.has_cluster_id() && peer.self.id != hello.self.id;

@@ -27,8 +27,9 @@ constexpr std::uint64_t kResetsPerSecond = 1'000;
 // Graceful shutdown sends two GOAWAY frames. This is the time between them, in which the first reaches the
 // client and stops it from opening more streams.
 constexpr std::chrono::milliseconds kFinalGoawayDelay{100};
-// Priorities cannot reorder bytes that the kernel already holds, so the socket's queue of unsent bytes is
-// limited to this size once the connection carries bulk data.
+// Once the connection carries bulk data, such as a download, the socket's queue of unsent bytes is limited to
+// this size. HTTP/2 stream priorities cannot reorder bytes that the kernel already holds. Without the limit,
+// the response to an ordinary call would wait behind a long queue of bulk data.
 constexpr int kMaxUnsentBytes = 32 * 1024;
 
 // gRPC's core library identifies itself by its private setting GRPC_ALLOW_TRUE_BINARY_METADATA.
@@ -310,8 +311,8 @@ void Http2Connection::flush_after_wake() {
 }
 
 // Gives a stream that carries a download or a large response a low HTTP/2 priority. Concurrent downloads are
-// interleaved, so that they share the connection evenly. Large responses go before downloads and one at a
-// time, because each must be read by a deadline.
+// interleaved, so that they share the connection evenly. Large responses take precedence over downloads and
+// are sent one at a time, because the client has only a limited time to read each large response.
 void Http2Connection::deprioritize(std::int32_t stream_id, BulkKind kind) {
   const nghttp2_extpri priority = kind == BulkKind::download
                                       ? nghttp2_extpri{.urgency = NGHTTP2_EXTPRI_URGENCY_LOW, .inc = 1}
@@ -402,8 +403,9 @@ bool Http2Connection::write_output() {
   return true;
 }
 
-// Once the session is over, shuts down only the sending side, as Http1Connection::linger() does. Closing the
-// socket at once could reset the connection before the client has read the last frames.
+// Once nghttp2 has nothing more to read or write, shuts down only the socket's sending side, as
+// Http1Connection::linger() does. Closing the socket at once could reset the connection before the client has
+// read the last frames.
 void Http2Connection::linger_if_finished() {
   if (nghttp2_session_want_read(session_.get()) != 0 || nghttp2_session_want_write(session_.get()) != 0) {
     return;

@@ -66,8 +66,9 @@ std::optional<std::size_t> removal_of_last_copy(const std::string& text, std::sp
   return copies == 0 ? removal : std::nullopt;
 }
 
-// Builds the report for an acknowledged message that was lost. `missed_at` is the event to report if no event
-// removed the message's last copy.
+// Builds the report for an acknowledged message that was lost. The report points to the event that removed
+// the message's last copy. If there is no such event, the report points to the event with the index
+// `missed_at`, such as the end of a final read that missed the message.
 Violation explain_loss(const Operation& send, std::size_t missed_at, const History& history,
                        std::span<const Event> events) {
   const std::string& text = *send.sent_text;

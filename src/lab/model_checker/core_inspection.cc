@@ -102,8 +102,9 @@ void write_role(KeyWriter& write, const raft::Leader& leader) {
 }
 
 // Adds to `key` what each unsynced batch will make durable, and which messages wait for it. The queues of
-// raft::Durability are private, so this function finishes the batches on a copy and records the effects.
-// Returns false if two equal messages wait for the same batch.
+// raft::Durability are private, so this function finishes the batches on a copy of `original` and records the
+// effects. Returns false if two equal messages wait for the same batch. The search skips such a state,
+// because duplicated requests could otherwise make the queue of waiting messages grow without bound.
 bool write_durability(NodeKey& key, const raft::Durability& original) {
   if (original.finished_batch() == original.last_batch()) return true;
   raft::Durability durability = original;

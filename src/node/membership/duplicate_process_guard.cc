@@ -4,8 +4,8 @@ namespace parley::node {
 namespace {
 
 constexpr std::size_t kMaxReplacedProcesses = 64;
-// Once the guard tracks this many members, it drops those that have no link before it adds another member.
-// Each incarnation counts as a separate member.
+// If the guard already tracks this many members when it adds another one, it first drops the members to which
+// this node has no link. Each incarnation counts as a separate member.
 constexpr std::size_t kMaxGuardedMembers = 64;
 
 }  // namespace

@@ -11,16 +11,18 @@ namespace {
 bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& objects,
                const node::ChunkRange& range) {
   if (range.view.record.phase == node::FilePhase::emptying) {
-    // A later move to the store cannot rely on an object that is deleted here. Such a move first raises the
-    // deletion fence to at least `range.view.position`, and nodes rely only on objects above the fence.
+    // Deleting these objects is safe even if the files are later moved to the store again. Such a move first
+    // raises the deletion fence to at least `range.view.position`, and nodes rely only on objects above the
+    // fence. No node will therefore rely on an object that is deleted here.
     return object.position <= range.view.position;
   }
   if (object.position > range.view.record.deletion_fence) {
     return false;
   }
-  // The object is at or below the deletion fence, so its upload was in the log before `range` was read. If
-  // `range` lacks the chunk, no file uses it any more. An object is also unused if it is not the chunk's
-  // newest object, and the newest object has the right size.
+  // The object is at or below the deletion fence. The log recorded the object's chunk no later than
+  // `object.position`, and `range` was read after the fence was raised, so `range` already reflects that
+  // upload. If `range` lacks the chunk, the chunk is therefore not a new one: no file uses it any more. An
+  // object is also unused if it is not the chunk's newest object, and the newest object has the right size.
   const auto chunk = node::find_chunk(range, object.hash);
   const auto newest = newest_object(objects, object.hash);
   return !chunk || (newest != object && newest->size_bytes == chunk->size_bytes);
@@ -47,8 +49,9 @@ base::Result<bool> GarbageCollector::delete_unused_objects(const node::FileStora
   if (!has_waited || !*has_waited) {
     return has_waited;
   }
-  // This early check is only an optimization, and is repeated below. It avoids reading the state every second
-  // while a member is down or making a backup.
+  // This early check is only an optimization, and is repeated below. The deletion is postponed while a member
+  // is making a backup, or does not respond and so might be making one. The early check avoids reading the
+  // state every second during that time.
   if (was_postponed_by_backup_ && may_be_making_backup()) {
     return false;
   }

@@ -15,8 +15,9 @@
 namespace parley::operations {
 
 // The topic of the direct request for a MemberReport. The request is empty, or holds text that the leader has
-// just written to the store's marker object. In that case the member first tests that it can read that text,
-// and that it can list and write objects.
+// just written to the store's marker object. If the request holds text, the member tests its access to the
+// store before it responds: it must find the same text in the marker object, and be able to list and write
+// objects.
 inline constexpr std::string_view kFileStoreTopic = "file-store";
 
 // Two conditions that keep the leader from deleting objects in the store, and that the operator should see.

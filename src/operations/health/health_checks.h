@@ -35,8 +35,8 @@ class HealthChecks {
     v1::GetHealthResponse tasks;
   };
 
-  // Collects the reports, or reuses those of a collection that ended less than a second ago. However many
-  // admins call GetHealth, those calls therefore cause at most one collection a second.
+  // Collects the reports, or reuses those of a collection that ended less than a second ago. Calls to
+  // GetHealth therefore cause at most one collection a second, no matter how many admins make them.
   [[nodiscard]] PeerReports recent_reports(const node::NodeStatus& status);
 
   ClusterAccess& cluster_;

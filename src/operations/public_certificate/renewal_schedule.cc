@@ -97,8 +97,10 @@ Step due_step(const State& state, const Situation& situation) {
   if (state.directory_url != situation.settings.directory_url) {
     return Step::switch_server;
   }
-  // Retire an account whose key is exposed, but first complete an order that may have been finalized.
-  // Otherwise that order's certificate would never be downloaded, and so could not be revoked.
+  // Stop using an ACME account whose key is exposed. This step also discards the current order, so first
+  // complete an order that may have been finalized. The server may have issued that order's certificate
+  // already, and the certificate's key is exposed too. The cluster can revoke the certificate only if it has
+  // downloaded it.
   if (!state.account.key_pem.empty() && state.account.generation != situation.generation &&
       state.order.key_pem.empty()) {
     return Step::retire_account;
@@ -132,8 +134,9 @@ std::int64_t renewal_time(const State& state, const Situation& situation) {
   if (is_from_the_future(certificate.obtained_unix_s, situation.now_unix_s)) {
     return due_unix_s;
   }
-  // A certificate that was obtained very recently is not due yet. If this cluster's clock is far ahead, every
-  // new certificate seems due at once, and the cluster would otherwise order one after another.
+  // Never renew a certificate that was obtained very recently. If this cluster's clock is far ahead, every
+  // new certificate seems due at once. Without a minimum age, the cluster would then order one certificate
+  // after another.
   const std::int64_t minimum_age_s = std::min(lifetime_s / 10, is_suggested ? kHour_s : 2 * tls::kDay_s);
   return std::max(due_unix_s, certificate.obtained_unix_s + minimum_age_s);
 }

@@ -5,9 +5,10 @@
 namespace parley::raft {
 namespace {
 
-// A leader whose disk completes nothing for this many election timeouts (about five seconds by default)
-// resigns even if no other disk is better, so that clients get an error instead of waiting for their
-// deadlines.
+// A leader with a stalled disk normally gives up leadership only if the followers' disks are doing better.
+// But if the leader's disk completes no write for this many election timeouts (about five seconds by
+// default), the leader gives up leadership in any case. Clients then get an error instead of waiting for
+// their deadlines.
 constexpr std::uint64_t kMaxBlockedTimeouts = 16;
 
 }  // namespace

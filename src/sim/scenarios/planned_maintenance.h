@@ -1,7 +1,8 @@
 // A scenario of planned maintenance on a healthy cluster. The operator wipes, stops, adds and removes nodes,
-// and begins each step as soon as all members are ready. In runs with a nemesis, the members are seldom all
-// ready at once, so such steps seldom begin. This scenario therefore provides most of the coverage of
-// membership changes with uploaded files.
+// and begins each step as soon as all members are ready. The scenario runs after the nemesis has stopped
+// injecting faults. While the nemesis is active, the members are seldom all ready at once, so such steps
+// seldom begin. This scenario therefore provides most of the test coverage for changing the members of a
+// cluster that holds uploaded files.
 #pragma once
 
 #include "sim/cluster/file_checker.h"

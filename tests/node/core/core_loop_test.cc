@@ -204,10 +204,10 @@ TEST_F(CoreLoopTest, RetriesBootstrapOfferUntilLinkAcceptsIt) {
   EXPECT_EQ(ports_.offered, once);
 }
 
-// Node 4 has an empty log and has reached only this node, which must forward its join request to the leader.
-// A node forwards a join request only if the leader's Hello shows that the leader supports such requests.
-// Nodes 2 and 3, which lead in turn, sent their only Hellos before the bootstrap, so this node must remember
-// those early Hellos.
+// Node 4 has an empty log, and has reached only the node under test. The node under test must forward node
+// 4's join request to the leader. A node forwards a join request only if the leader's Hello shows that the
+// leader supports such requests. Nodes 2 and 3, which lead in turn, sent their only Hellos before the
+// bootstrap, so the node under test must remember those early Hellos.
 TEST_F(CoreLoopTest, ForwardsJoinRequestToEachNewLeader) {
   bootstrap_cluster();
   ports_.has_links = true;
@@ -289,8 +289,8 @@ TEST_F(CoreLoopTest, DoesNotCampaignEarlyWhileBytesArriveFromLeader) {
   EXPECT_EQ(loop_.core().leader(), member(2));
 }
 
-// Applying entries in larger batches is cheaper. A follower may delay them briefly if no client is waiting
-// for them.
+// Applying entries in larger batches is cheaper. A follower may therefore wait briefly before it applies
+// committed entries, if no client is waiting for those entries.
 TEST_F(CoreLoopTest, FollowerDefersApplyingUnlessItHasWatchers) {
   bootstrap_cluster();
   std::uint64_t last = 1;
@@ -344,8 +344,9 @@ TEST_F(CoreLoopTest, RereadsAddressesMoreOftenJustAfterStartup) {
   EXPECT_EQ(count_reads_during(std::chrono::seconds(4)), 4);
 }
 
-// Node 3 was wiped. Its `--cluster` list differs from this node's, and names only one other node, which no
-// longer exists. So only its id and address show that it belongs to this cluster.
+// Node 3 was wiped. Its `--cluster` list differs from the list of the node under test, and names only one
+// other node, which no longer exists. So only node 3's id and address show that node 3 belongs to this
+// cluster.
 TEST_F(CoreLoopTest, RecognizesWipedMemberByItsAddress) {
   bootstrap_cluster();
   ports_.has_links = true;
@@ -608,7 +609,8 @@ TEST_F(SingleNodeCoreLoopTest, ResubmitsEntriesAndReadsInOrderAfterApplyQueueWas
 }
 
 // Expiries, such as those of stored results (scenario J16 in tests/scenarios.md), are measured in cluster
-// time. A change of leader loses the cluster time that has passed since the last entry, so in an idle cluster
+// time. A new leader continues the cluster time from the last entry, so the time since that entry is lost. If
+// an idle cluster wrote no entries, each change of leader would restart the clock from the same value, and
 // nothing might ever expire. The leader must therefore record the time with a Tick every hour while anything
 // is waiting to expire.
 TEST_F(SingleNodeCoreLoopTest, IdleLeaderLogsClusterTimeHourlyWhileExpiryIsPending) {
@@ -655,8 +657,9 @@ TEST_F(SingleNodeCoreLoopTest, ProposesStateComparisonOncePerDay) {
   }
 }
 
-// During a CA rotation, the transport refuses a peer with an empty log unless that peer is marked as a
-// member. A wiped member must be able to return then, but a new node must not be able to join.
+// During a CA rotation, the transport refuses a peer with an empty log unless the core loop has marked that
+// peer as a member. The core loop must mark a wiped member, so that the member can rejoin during a rotation.
+// It must not mark a new node, which must not be able to join during a rotation.
 TEST_F(SingleNodeCoreLoopTest, WipedMemberCountsAsMemberButJoiningNodeDoesNot) {
   const auto deliver = [this](CoreEvent event) {
     std::deque<CoreEvent> events;

@@ -93,8 +93,8 @@ class Cluster {
   // Gives a stopped node a new peer port.
   void change_peer_address(int node);
 
-  // These create options or a client that uses only `nodes`, or all nodes if the list is empty. The client
-  // has no session token yet.
+  // client() creates a client that uses only `nodes`, or all nodes if the list is empty. The client has no
+  // session token yet. client_options() returns the options for such a client.
   [[nodiscard]] client::ClientOptions client_options(const std::vector<int>& nodes = {}) const;
   [[nodiscard]] std::unique_ptr<client::Client> client(const std::vector<int>& nodes = {}) const;
 
@@ -108,8 +108,8 @@ class Cluster {
   int wait_for_leader();
   // Like wait_for_leader(), but considers only `nodes`. The other nodes may be partitioned away.
   int wait_for_leader_among(const std::vector<int>& nodes);
-  // Like wait_for_leader(), for use after all nodes were wiped. Discards the session token of the old
-  // cluster.
+  // Like wait_for_leader(), for use after all nodes were wiped. Discards the session token of the account
+  // "observer" (see status()), because that token belongs to the old cluster.
   int wait_for_new_cluster();
   // Waits until no election is in progress, and returns the leader's term.
   [[nodiscard]] std::uint64_t leader_term();
