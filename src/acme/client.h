@@ -38,15 +38,16 @@ class Client {
         now_unix_s_(now_unix_s),
         stop_(std::move(stop)) {}
 
-  // Agrees to the server's terms of service, and returns the account's URL. If the key has an account
-  // already, returns the URL of that account.
+  // Creates an ACME account for the key `key_pem`, agrees to the server's terms of service, and returns the
+  // account's URL. If the key has an account already, returns the URL of that account.
   [[nodiscard]] Result<std::string> register_account(const std::string& key_pem, const std::string& email);
   [[nodiscard]] Result<void> set_email(const Account& account, const std::string& email);
   // Makes the server refuse all further requests from the account.
   [[nodiscard]] Result<void> deactivate(const Account& account);
 
   // Returns the new order's URL. `replaced_id` is the renewal_id() of the certificate that the order renews,
-  // or empty. Let's Encrypt exempts such a renewal from its rate limits.
+  // or empty. If an order names the certificate that it renews, Let's Encrypt exempts the order from its rate
+  // limits.
   [[nodiscard]] Result<std::string> create_order(const Account& account, const std::string& domain,
                                                  const std::string& replaced_id);
   [[nodiscard]] Result<Order> fetch_order(const Account& account, const std::string& url);

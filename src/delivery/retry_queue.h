@@ -46,8 +46,9 @@ class RetryQueue {
   // A queue pauses when a notice does not fit, and then takes no scan results until it is half empty.
   [[nodiscard]] bool is_paused() const { return is_paused_; }
   // Adds this receiver's notices from one scan to the queue. They must be sorted by Notice::first. The scan
-  // must have begun at or before scanned(), and it ended at `through`. If `is_online` is true, pushes get the
-  // read wait. Returns the number of messages that were dropped because they had already expired.
+  // must have begun at or before scanned(), and it ended at `through`. `is_online` says whether the
+  // receiver's account is online. If so, each push is held back until its read wait (see the glossary) has
+  // ended. Returns the number of messages that were dropped because they had already expired.
   [[nodiscard]] std::uint64_t take_scan(std::span<const chat::Notice* const> notices, base::Position through,
                                         bool is_online, Now now);
 

@@ -1,4 +1,4 @@
-// ReplicaDirectChannel implements DirectChannel with a replica's peer connections. Direct messages may
+// ReplicaDirectChannel implements DirectChannel with a replica's peer connections. The channel's messages may
 // contain private keys, so this class exchanges them only with current members. It has to check membership
 // itself, because PeerAdmission lets some non-members connect, such as a node that has yet to learn of its
 // removal. Thread-safe.

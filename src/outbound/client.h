@@ -20,8 +20,8 @@ struct ClientOptions {
   std::string proxy;
   // Returns a host's numeric addresses. If empty, the system's resolver is used.
   std::function<std::vector<std::string>(const std::string& host)> lookup;
-  // The CAs that ConcurrentClient trusts besides the system's, unless a request sets `trusted_cas_pem`.
-  // Client ignores them.
+  // Used only by ConcurrentClient (concurrent_client.h), and ignored by the class Client below.
+  // ConcurrentClient trusts these CAs besides the system's, unless a request sets `trusted_cas_pem`.
   std::string extra_cas_pem;
 };
 

@@ -14,8 +14,9 @@ namespace parley::tls {
 
 class CertificateAuthority {
  public:
-  // Creates a CA with a new key. If `domains` is not empty, name constraints restrict the host names that the
-  // CA may certify to those domains, their subdomains and localhost. IP addresses are not restricted.
+  // Creates a CA with a new key. If `domains` is not empty, the CA gets name constraints. The only host names
+  // that it may then certify are those domains, their subdomains and localhost. IP addresses are not
+  // restricted.
   [[nodiscard]] static Result<CertificateAuthority> create(const std::vector<std::string>& domains,
                                                            std::int64_t now_unix_s);
   // Loads a CA from PEM. Fails unless it is a self-signed CA certificate with a matching EC key.

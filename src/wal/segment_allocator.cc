@@ -12,8 +12,8 @@
 namespace parley::wal {
 namespace {
 
-// The length of the zero-padded number in a segment's name. It fits any 64-bit number, so names sort
-// numerically.
+// The length of the zero-padded number in a segment's name. Any 64-bit number fits into this many digits. All
+// numbers are therefore equally long, and sorting the names as text sorts them by number.
 constexpr std::size_t kDigits = 20;
 constexpr std::string_view kSuffixes[] = {".log", ".tail", ".tmp"};  // Indexed by SegmentFileKind.
 constexpr std::uint64_t kFirstSizeBytes = 1024 * 1024;
@@ -119,8 +119,9 @@ DiskResult<Segment> SegmentAllocator::take(std::uint64_t number, std::uint64_t s
     }
     return larger;
   }
-  // The rename replaces the smaller segment. After an error it is unknown which of the two files is on the
-  // disk, so the smaller segment is not put back into unused_, and the next call creates the segment again.
+  // The rename replaces the smaller segment. If rename_into_place() fails, it is unknown which of the two
+  // files is on the disk. So the smaller segment is not put back into unused_, and the next call creates the
+  // segment again.
   return rename_into_place(std::move(*larger));
 }
 
@@ -206,9 +207,10 @@ DiskResult<Segment> SegmentAllocator::rename_into_place(Segment segment) {
   return done ? DiskResult<Segment>(std::move(segment)) : std::unexpected(done.error());
 }
 
-// Fails with ENOSPC if a segment of this size would leave too little free space. Without this check, repeated
-// attempts would fill the disk again and again, and other writers would fail too. If the free space is
-// unknown, the check passes, and the write itself may fail.
+// Fails with ENOSPC if a segment of this size would leave too little free space. Without this check, an
+// attempt to create the segment could fill the disk, fail, and delete its file. Each retry would fill the
+// disk again, and make other writers fail too. If the free space is unknown, the check passes, and the write
+// itself may fail.
 DiskResult<void> SegmentAllocator::check_free_space(std::uint64_t size_bytes) const {
   const auto space = files_.disk_space(settings_.folder);
   if (space && space->free_bytes < size_bytes + std::min(settings_.min_free_bytes, space->size_bytes / 16)) {
@@ -218,8 +220,8 @@ DiskResult<void> SegmentAllocator::check_free_space(std::uint64_t size_bytes) co
   return {};
 }
 
-// Writes the header and the zeros. The file is synced after every kFillBytes, because one large sync would
-// delay the batches that the log writes in the meantime.
+// Writes the segment's header, and fills the rest of the file with zeros. The file is synced after every
+// kFillBytes, because one large sync would delay the batches that the log writes in the meantime.
 DiskResult<void> SegmentAllocator::fill(File& file, const SegmentHeader& header) const {
   std::string part = encode(header);
   for (std::uint64_t at = 0; at < header.size_bytes && !is_stopping();) {

@@ -653,8 +653,10 @@ TEST(SqlCost, QueryCostDependsOnlyOnConversationCountAndPageSize) {
 
 // Returns the number of SQLite instructions that it takes to read the first page of activity items, of rooms
 // and of one room's messages, for an account with three rooms. Each room also holds `noise` rows of each of
-// three kinds, which must not add to the cost: read mentions of that account, unread mentions of another
-// account, and unread replies in a thread that the account does not follow.
+// three kinds, which must not add to the cost:
+// - mentions of that account that it has already read;
+// - unread mentions of another account;
+// - unread replies in a thread that the account does not follow.
 Cost measure_attention_costs(std::size_t noise) {
   StatementTracer tracer;
   ChatHarness harness;
@@ -746,8 +748,9 @@ TEST(SqlCost, AThreadReplyRunsFiveStatementsMoreThanASend) {
          "followers";
 }
 
-// Returns the number of SQLite instructions for counting a member's unread replies and marking one as read,
-// when `own_replies` of the member's own replies lie between the two unread ones.
+// Creates a thread in which a member has two unread replies. Between those two, the member has sent
+// `own_replies` replies. Returns the number of SQLite instructions for counting the unread replies and
+// marking the first as read.
 std::int64_t measure_cost_after_own_replies(int own_replies) {
   StatementTracer tracer;
   ChatHarness harness;

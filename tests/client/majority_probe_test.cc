@@ -18,8 +18,8 @@ namespace {
 using std::chrono::milliseconds;
 using Time = MajorityProbe::Time;
 
-// Holds a MajorityProbe, which looks for a better server for a watch. The watch is connected to the first of
-// `servers` servers. The probe never sends a request in these tests.
+// Holds a MajorityProbe, which looks for a better server for a watch. `servers` is the number of servers, and
+// the watch is connected to the first server. The probe never sends a request in these tests.
 class ProbeHarness {
  public:
   explicit ProbeHarness(std::size_t servers) : client_(options(servers)), probe_(client_.impl(), 0, queue_) {}

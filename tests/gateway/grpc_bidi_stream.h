@@ -67,8 +67,9 @@ class GrpcBidiStream {
   std::unique_ptr<grpc::GenericClientAsyncReaderWriter> call_;
 };
 
-// Encodes a ServerReflectionRequest whose string field number `field` is `text`. Field 3 is file_by_filename,
-// 4 is file_containing_symbol and 7 is list_services. `text` must be shorter than 128 bytes.
+// Encodes a ServerReflectionRequest in which one string field is set to `text`. `field` is the protobuf
+// number of that field: 3 is file_by_filename, 4 is file_containing_symbol and 7 is list_services. `text`
+// must be shorter than 128 bytes.
 inline std::string reflection_request(char field, const std::string& text) {
   return std::string(1, static_cast<char>((field << 3) | 2)) + static_cast<char>(text.size()) + text;
 }

@@ -252,8 +252,8 @@ std::string ScriptedCluster::add_node(const Command& command) {
   return "";
 }
 
-// `set-log 1 terms=1,1,2 [term=3]` stores the entries 2, 3 and so on with the listed terms, and restarts the
-// node. `term` is its current term, by default that of the last entry.
+// `set-log 1 terms=1,1,2 [term=3]` stores one entry for each of the listed terms, starting at index 2, and
+// restarts the node. `term` is the node's current term, by default the term of the last entry.
 std::string ScriptedCluster::set_log(const Command& command) {
   ScriptNode& changed = node(command.words.at(0));
   StorageBatch batch{.hard_state = HardState{}};
@@ -398,8 +398,8 @@ std::string ScriptedCluster::compact(const Command& command) {
   return "";
 }
 
-// `install 2 [as_of=N]` completes the transfer of the snapshot that the node requested. With `as_of`, the
-// snapshot is at index N, which may be later than the offered index.
+// `install 2 [as_of=N]` completes the transfer of a snapshot that the leader has offered and the node has
+// then requested. With `as_of`, the snapshot is at index N, which may be later than the index in the offer.
 std::string ScriptedCluster::install(const Command& command) {
   ScriptNode& installing = node(command.words.at(0));
   if (!installing.snapshot) return "nothing was offered\n";

@@ -24,8 +24,8 @@ class ChangeRecorder {
 
   // Discards the recorded changes. Call it after opening the state and after a rollback.
   void reset(Position committed) { changes_ = {.from = committed}; }
-  // Must be called from the preupdate hook. `operation` is SQLITE_INSERT, SQLITE_UPDATE or SQLITE_DELETE.
-  // `hint` may be null.
+  // Records the change of one row. Must be called from SQLite's preupdate hook. `operation` is SQLITE_INSERT,
+  // SQLITE_UPDATE or SQLITE_DELETE. `hint` describes the change (see RowHint), and may be null.
   void record(ReplicatedTable table, int operation, const RowHint* hint);
   // Appends the recorded changes to the journal, as the commit of all entries up to `applied`.
   void publish(Position applied);

@@ -48,7 +48,8 @@ class ChangeJournal {
   static constexpr std::size_t kMaxRows = 65'536;
 
   // Call this before SQLite commits, so that no read snapshot is newer than the journal. If `commit` does not
-  // continue the last one, as after a rollback, the journal forgets all earlier commits.
+  // start at the position where the journal's last commit ended, as after a rollback, the journal forgets all
+  // earlier commits.
   void append(CommitChanges commit);
   // Returns the commits that lead from the state at `from` to the state at `to`, oldest first. Returns
   // nullopt if the journal lacks any of them.

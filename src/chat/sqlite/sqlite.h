@@ -29,7 +29,8 @@ struct StateException {
 [[noreturn]] void throw_damaged(std::string description);
 
 // A StateError that also records whether a sync failed. After a failed sync, written data may be missing from
-// the disk although reads still return it from the page cache, so the file must be reopened.
+// the disk although reads still return it from the page cache. The file must then be reopened, because
+// open_for_writing() writes SQLite's WAL to the disk again and syncs it.
 struct SqliteFailure {
   StateError error;
   bool sync_failed = false;
@@ -46,8 +47,9 @@ struct SqliteFailure {
 // Opens, read-only, a complete file that no other connection has open. Takes no lock and creates no auxiliary
 // file. Throws if the file has a WAL.
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_immutable(const StateOptions& options);
-// Creates the destination file of a copy. An incomplete copy is useless, so the connection has no journal and
-// never syncs. Throws if the file already exists.
+// Creates the destination file of a copy. A copy that a crash interrupts is useless anyway, so it needs no
+// protection against crashes. The connection therefore has no journal and never syncs. Throws if the file
+// already exists.
 [[nodiscard]] std::unique_ptr<SQLite::Database> create_copy_destination(const StateOptions& options);
 // Opens a database other than the state, such as the search index, with an exclusive lock. Its only auxiliary
 // file is its WAL. An empty path opens an in-memory database.

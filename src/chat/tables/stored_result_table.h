@@ -19,9 +19,14 @@
 
 namespace parley::chat {
 
-// The scope within which a request id is unique. This is normally the principal's account. It is the account
-// name for CreateAccount, the account for LogIn, the link for ResetPassword, the hook for PostHookMessage,
-// and 0 for the operator and for other commands without a principal, such as CompleteLogin and LogInWithSso.
+// The scope within which a request id is unique. This is normally the principal's account. The exceptions
+// are:
+// - for CreateAccount, the new account's name;
+// - for LogIn, the account that logs in;
+// - for ResetPassword, the link;
+// - for PostHookMessage, the hook;
+// - for the operator's commands and other commands without a principal, such as CompleteLogin and
+//   LogInWithSso, the value 0.
 struct ResultOwner {
   std::int64_t key = 0;  // An account id, a hook id, or the hash of a name or link with the sign bit set.
   bool operator==(const ResultOwner&) const = default;
@@ -70,8 +75,8 @@ class StoredResultTable {
                                                                      ResultOwner owner,
                                                                      const SessionPrefix& session);
   void insert(const base::RequestId& id, StoredResult row);
-  // Erases a row from SQLite, but not from the insert buffer. `key` must therefore come from lowest(limit),
-  // which returns only rows that are in SQLite.
+  // Erases a row from SQLite, but not from `pending_`, the buffer of new rows that are not in SQLite yet.
+  // `key` must therefore come from lowest(limit), which returns only rows that are in SQLite.
   void erase(const Key& key);
   // Returns the `limit` keys with the lowest request ids, in ascending order.
   [[nodiscard]] std::vector<Key> lowest(std::size_t limit);
@@ -90,8 +95,10 @@ class StoredResultTable {
     }
   };
 
-  // Upper bounds that let find() skip its query. No request id written to SQLite is higher than `all`. A
-  // written id that is higher than `not_recent` is always in the filter `recent_id_suffixes_`.
+  // Upper bounds on the request ids that have been written to SQLite. An id cannot be in SQLite in these two
+  // cases, so find() then skips its query:
+  // - The id is higher than `all`.
+  // - The id is higher than `not_recent`, and is not in the filter `recent_id_suffixes_`.
   struct WrittenBounds {
     base::RequestId all;
     base::RequestId not_recent;  // The value of `all` when `recent_id_suffixes_` was last cleared.

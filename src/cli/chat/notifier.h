@@ -1,6 +1,6 @@
-// Notifier rings the terminal's bell and requests a desktop notification for the events of a watch that are
-// meant for the account. It reads the account's preferences and rooms when it needs them, and caches them
-// until an event reports a change.
+// Notifier examines the events of one account's watch. If an event should notify that account, Notifier rings
+// the terminal's bell and requests a desktop notification. Notifier reads the account's preferences and rooms
+// when it needs them, and caches them until an event reports a change.
 //
 // Used only on the main thread.
 #pragma once
@@ -40,8 +40,8 @@ class Notifier {
   // The log positions of recent edits that may have added a mention of this account, but for which no
   // activity item has been found yet.
   std::set<std::uint64_t> unconfirmed_edits_;
-  // Set after a failed read or missed events, so that the next heartbeat looks again for the activity items
-  // of `unconfirmed_edits_`.
+  // True if reading the activity items has failed, or if the watch has missed events. At the next heartbeat,
+  // the notifier then looks again for the activity items of `unconfirmed_edits_`.
   bool must_recheck_edits_ = false;
 };
 

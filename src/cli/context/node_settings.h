@@ -33,8 +33,9 @@ using SettingChanges = std::map<std::string, std::optional<std::string>>;
 // set, and otherwise the path at which the Debian package installs that file.
 [[nodiscard]] std::string default_settings_file();
 
-// Returns the data folder that default_settings_file() names, if a node has run in that folder. Otherwise
-// returns an empty string. The Debian package's settings file is used only if the process runs as root.
+// Reads the path of the data folder from the file at default_settings_file(). Returns that path if a node has
+// run in the folder, and otherwise returns an empty string. The Debian package's settings file is used only
+// if the process runs as root.
 [[nodiscard]] std::string find_installed_data_folder();
 
 }  // namespace parley::cli

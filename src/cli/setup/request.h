@@ -44,8 +44,8 @@ struct Request {
   std::string redirect_port;
   // The changes from those flags of `parley setup` that are named after a setting, such as --acme.
   SettingChanges settings;
-  // The contents of the files that flags such as --backup-key-file name. Each key is the name of a setting in
-  // kSharedFiles.
+  // Some flags, such as --backup-key-file, take the path of a file. This map holds the contents of those
+  // files. Each key is the name of a setting in kSharedFiles.
   SettingValues files;
   // A fresh key, used if the machine has no backup key yet. Empty without --encrypt-backups.
   std::string new_backup_key;
@@ -56,8 +56,9 @@ struct Request {
   std::string tls_folder;
   std::string log_file;
   bool may_use_systemd = true;
-  // The value of --wait. It replaces the default limits on how long to wait for the public certificate and,
-  // in a join, for the leader and for the node to become ready.
+  // The value of --wait. It replaces the default limit on how long to wait for the public certificate. In a
+  // join, it also replaces the limits on how long to wait until the cluster's leader is found, and until the
+  // node is ready.
   std::optional<std::chrono::seconds> wait;
 };
 
@@ -94,7 +95,7 @@ struct Machine {
 
   bool has_data = false;
   bool was_removed = false;  // The data belongs to a node that its cluster has removed.
-  // How many cluster members this machine's membership record lists (base/membership_record.h). Zero if the
+  // The number of cluster members in this machine's membership record (base/membership_record.h). Zero if the
   // machine has no such record.
   std::size_t recorded_members = 0;
   // Identifies the backup from which the data was restored, as Paths::restore_marker() records it. Empty if
@@ -107,7 +108,7 @@ struct Machine {
   bool ca_covers_domain = false;
 
   // The machine's IP addresses without loopback and link-local ones, in the order of find_own_addresses().
-  // For a join, the address on the route to the inviter comes first.
+  // For a join, the list begins with the address from which this machine connects to the inviter.
   std::vector<std::string> addresses;
   std::vector<std::string> domain_addresses;  // What the chat's domain resolves to.
   bool restores_from_folder = false;

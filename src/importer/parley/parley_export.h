@@ -1,5 +1,6 @@
 // Reads an export in Parley's own format, which docs/export-format.md defines. The ids in the export serve as
-// keys, because they stay the same in later exports of the same chat.
+// import keys, by which a later import recognizes what has been imported already. The ids are suitable
+// because they stay the same in later exports of the same chat.
 #pragma once
 
 #include <string>

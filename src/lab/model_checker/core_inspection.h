@@ -19,9 +19,10 @@ namespace parley::lab::model_checker {
 // Returns the number of the leader's latest round of heartbeats. `core` must be the leader.
 [[nodiscard]] std::uint64_t heartbeat_round(const raft::Core& core);
 
-// The parts of a node's state that decide its future behaviour. Two node states with the same key count as
-// one. The key leaves out ticks, timers and the random generator, because no timer expires in the model. It
-// numbers storage batches from the oldest unsynced one, so that their absolute numbers make no difference.
+// A node's *key* holds the parts of the node's state that decide its future behaviour. Two node states with
+// the same key count as one. The key leaves out ticks, timers and the random generator, because no timer
+// expires in the model. In the key, storage batches are numbered relative to the oldest unsynced batch, so
+// that their absolute numbers make no difference.
 struct NodeKey {
   // The term, and the parts that a new term does not reset: the log in memory and on disk, the commit index
   // and the unsynced batches.

@@ -58,8 +58,8 @@ class ModelNode {
 
   // Returns the result of applying `event` to a copy of this node. Returns nullopt if the event cannot happen
   // in this state, if it would exceed the bound on terms or heartbeats, or if it is a receive_after_lease
-  // event that a plain receive event makes redundant. ClusterModel enforces the bounds that count events in
-  // the whole run.
+  // event that a plain receive event makes redundant. Some bounds, such as the number of crashes, apply to
+  // the whole run. ClusterModel enforces those.
   [[nodiscard]] std::optional<NodeStep> step(const Event& event) const;
 
   [[nodiscard]] const raft::Core& core() const { return core_; }

@@ -1,6 +1,6 @@
 // ApiCall is a unary API call with its request encoded as protobuf. A node forwards such a call to the leader
-// if its own state is unusable (rule 16), or if the call is an admin operation. This file also defines the
-// size limits of such calls and of their responses.
+// if the node's own state is unusable (rule 16), or if the call is an admin operation. This file also defines
+// the size limits of such calls and of their responses.
 #pragma once
 
 #include <cstddef>
@@ -29,9 +29,9 @@ inline constexpr std::size_t kMaxUserAgentBytes = 256;
 // response is well below it: a page of 1 MiB plus one row.
 inline constexpr std::size_t kMaxResponseBytes = 4UL * 1024 * 1024;
 
-// Forwarded calls, their responses and blob messages above this size count as bulk traffic, which a busy link
-// may reject. A rejected response is replaced by an overload error. That is safe, because only responses to
-// reads get this large, so the error never hides a completed write.
+// A forwarded call, its response or a blob message counts as bulk traffic if it exceeds this size. A busy
+// link may reject bulk traffic. A rejected response is replaced by an overload error. That is safe, because
+// only responses to reads get this large, so the error never hides a completed write.
 inline constexpr std::size_t kBulkMessageBytes = 64UL * 1024;
 
 // Returns false if the call is too large to be forwarded to another node.

@@ -3,8 +3,8 @@
 // No entry can be applied during a step. An idle node copies at full speed. While clients are writing (see
 // WriteActivity), the steps are short and rate-limited, so that they delay few writes, and only briefly.
 //
-// The copy does not run on another thread, because it would need one read snapshot for its whole duration.
-// SQLite could not restart its WAL meanwhile, so the WAL would grow without a bound.
+// The copy runs on the apply thread. On any other thread, the copy would have to keep one read snapshot open
+// for its whole duration. SQLite could not restart its WAL meanwhile, so the WAL would grow without a bound.
 //
 // Passive. Used only on the apply thread.
 #pragma once

@@ -1,7 +1,7 @@
 // PeerFormats records which state formats each peer supports, according to its Hello. Senders need this
 // because some peer messages were introduced together with a state format, and an older peer would close the
-// connection if it received one. FormatNegotiation makes the corresponding decision for commands in the log.
-// Thread-safe.
+// connection if it received such a message. Commands in the log have a similar problem, which
+// FormatNegotiation handles. Thread-safe.
 #pragma once
 
 #include <map>

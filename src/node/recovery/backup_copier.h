@@ -1,10 +1,10 @@
-// BackupCopier has the apply thread copy the state for backups, one copy at a time, and blocks the backup's
-// own thread until the copy is finished. Thread-safe.
+// BackupCopier asks the apply thread to copy the state for backups, one copy at a time. It blocks the
+// backup's own thread until the copy is finished. Thread-safe.
 //
-// A snapshot takes precedence over a backup, because the cluster lacks a replica until the snapshot has
-// arrived. So a backup waits while the state is being copied for a snapshot, and starts its copy again if a
-// snapshot interrupts it. A backup cannot use the snapshot's file, which the SnapshotSender may delete at any
-// time.
+// A snapshot takes precedence over a backup, because another node cannot catch up without the snapshot, and
+// the cluster has one replica fewer in the meantime. So a backup waits while the state is being copied for a
+// snapshot, and starts its copy again if a snapshot interrupts it. A backup cannot use the snapshot's file,
+// which the SnapshotSender may delete at any time.
 #pragma once
 
 #include <chrono>
@@ -25,8 +25,8 @@ namespace parley::node {
 struct BackupCopyLimits {
   // How often a waiting backup asks for its copy again, and checks whether it has been cancelled.
   std::chrono::milliseconds poll_interval{250};
-  // A backup that is still waiting for a snapshot after this time fails. In six hours, even a busy node
-  // copies more than 200 GB.
+  // A backup must wait while the state is being copied for a snapshot. The backup fails if it is still
+  // waiting after this time. Six hours is enough for even a busy node to copy more than 200 GB.
   std::chrono::milliseconds max_wait = std::chrono::hours(6);
   // A backup fails once snapshots have interrupted its copy this many times.
   int max_interruptions = 5;
@@ -34,8 +34,8 @@ struct BackupCopyLimits {
 
 class BackupCopier {
  public:
-  // Starts copying the state to `file` in the data folder, with the id kBackupCopyId. If it returns true,
-  // on_copied() is called when the copy ends.
+  // Starts copying the state to `file` in the data folder. The copy's id is kBackupCopyId. If this function
+  // returns true, on_copied() is called when the copy ends.
   using StartCopy = std::function<bool(const std::string& file)>;
   using RemoveFile = std::function<void(const std::string& file)>;
   // Returns whether the backup is no longer needed. It is called without any lock held.

@@ -2,7 +2,8 @@
 //
 // Each node reports its free space level in its heartbeat responses. If the voters with enough space are not
 // a majority, the leader rejects most writes at once, because the disks would soon be unable to store them.
-// The leader's heartbeats carry the majority's level to the followers.
+// The leader's heartbeats tell the followers the *majority's level*, which is the best space level that a
+// majority of the voters reaches.
 //
 // Passive. Used only on the core thread.
 #pragma once
@@ -32,8 +33,8 @@ class DiskQuota {
   // is full, a leader skips the computation and returns `ample`, because callers need the level only if disks
   // are full.
   [[nodiscard]] SpaceLevel majority_level(const raft::Core& core) const;
-  // On a leader that must reject clients' writes because disks are full, returns the message for them.
-  // Otherwise returns an empty string.
+  // If this node is the leader and must reject writes because disks are full, returns an error message for
+  // the clients. Otherwise returns an empty string.
   [[nodiscard]] std::string rejection_message(const raft::Core& core) const;
   // Returns true if the space level of `member` is critical or exhausted. Only a leader uses the levels that
   // its peers report, so on a follower this is false for every other member.

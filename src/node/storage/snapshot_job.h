@@ -1,6 +1,6 @@
 // The jobs that operate on snapshot files, and their results. The core loop creates the jobs. SnapshotFiles
-// executes them on the snapshot thread, because a state can be large. All file names are relative to the data
-// folder.
+// executes them on the snapshot thread, because a job on a large state can take long, and must not block the
+// core loop. All file names are relative to the data folder.
 #pragma once
 
 #include <cstdint>

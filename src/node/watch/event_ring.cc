@@ -25,8 +25,8 @@ std::size_t size_bytes(const chat::Event& event) {
   if (const auto* changed = std::get_if<chat::MessageChanged>(&event.payload)) {
     bytes += changed->message.size_bytes();
   }
-  // Many events point to the same list of a room's members. To avoid counting that list for each of them, add
-  // its size only to room changes.
+  // Many events point to the same list of a room's members. To avoid counting that list once per event, count
+  // it only in the size of RoomChanged events.
   if (const auto* changed = std::get_if<chat::RoomChanged>(&event.payload);
       changed != nullptr && event.room_members) {
     bytes += changed->room.topic.size() + event.room_members->size() * sizeof(chat::RoomMember);
@@ -156,8 +156,9 @@ bool Departures::hides(const chat::Event& event, chat::AccountId account) const 
 }
 
 void EventRing::push(base::Position applied, std::vector<chat::SharedEvent> events) {
-  // Events with erased content are dropped together with all older events, so that a resuming watch replays
-  // them from the state instead.
+  // A new event can report that content was erased, while earlier events in the ring still contain that
+  // content. Those earlier events are dropped. The ring must have no gaps, so all events before them are
+  // dropped too. A resuming watch then replays the dropped range from the state instead.
   base::Position erased_through;
   for (chat::SharedEvent& event : events) {
     base::ensure(event->position > end_ || (!events_.empty() && event->position == events_.back()->position),

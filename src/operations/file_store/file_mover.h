@@ -62,9 +62,10 @@ class FileMover final : public Task {
   const std::size_t chunks_per_step_;
   ForkGuard guard_;
   GarbageCollector collector_{cluster_, open_, guard_};
-  // The version of the file storage record that the last step read. A new version resets
-  // `has_finished_survey_`, and restarts both the collector's pass and the delay that ForkGuard requires
-  // before objects may be deleted.
+  // The version that the file storage record had in the last step. If a step finds a new version, it:
+  // - resets `has_finished_survey_`;
+  // - makes `collector_` start again at the first bucket;
+  // - restarts the delay that ForkGuard requires before objects may be deleted.
   base::Position known_version_;
   bool has_finished_survey_ = false;
   std::string logged_problem_;

@@ -24,7 +24,7 @@ constexpr std::int64_t kStatsInterval_ms = 500;
 // keeps that snapshot short.
 constexpr std::size_t kMaxAttemptsPerRound = 100;
 
-// Returns the time from a live scan to the next one. Each read makes the apply thread commit its transaction
+// Returns the time from a live scan to the next one. Each scan makes the apply thread commit its transaction
 // early, which slows down sends. So the scans are rarer while they are unlikely to find anything.
 std::int64_t scan_interval_ms(const chat::ScanResult& last, bool has_receivers) {
   constexpr std::int64_t kUsualInterval_ms = 200;
@@ -67,8 +67,9 @@ DeliveryTask::DeliveryTask(DeliveryContext context, const delivery::Limits& limi
 DeliveryTask::~DeliveryTask() = default;
 
 std::chrono::milliseconds DeliveryTask::run_once(const std::stop_token& /*stop*/) {
-  // Move the term's state into a local variable. If the round throws, the half-updated state is then
-  // destroyed, and the next round resumes from the saved positions as after a failover.
+  // Move the Term object into a local variable, so that the half-updated object is destroyed if the round
+  // throws. The next round then resumes from the delivery positions that were last saved in their cluster
+  // record, as a new leader would.
   std::unique_ptr<Term> term = std::move(term_);
   const node::NodeStatus status = context_.cluster.status();
   if (term && (!status.is_leader || status.term != term->number)) {
@@ -187,8 +188,9 @@ std::optional<chat::ScanResult> DeliveryTask::scan(Term& term, const chat::ScanR
 }
 
 // Writes the delivery positions to their cluster record. A former leader may still overwrite that record, and
-// this node may overwrite a successor's. That is safe, because a saved position never passes an unfinished
-// notice: older positions only cause more deliveries to be repeated.
+// this node may overwrite what a later leader has saved there. Both cases are safe, because no leader saves a
+// position that lies beyond an unfinished notice. Going back to older positions only causes more deliveries
+// to be repeated.
 base::Result<void> DeliveryTask::save(Term& term, const delivery::Positions& positions) {
   if (!term.record_version) {
     const auto stored = context_.cluster.read(kDeliveryPositionsRecord, node::ReadMode::linearizable);

@@ -15,8 +15,9 @@ constexpr std::uint64_t kMinLeadTicks = 2;
 // A follower's slowest recent write is the measure of its disk's speed. That write is forgotten after this
 // many election timeouts, which is five minutes by default.
 constexpr std::uint64_t kSlowWriteMemoryTimeouts = 1'000;
-// A leader with a blocked disk waits longer before it hands over to a follower whose own writes have been
-// slow. This is the limit of that wait, in election timeouts.
+// A leader with a blocked disk waits before it hands over to a follower. The slower that follower's own
+// writes have been, the longer the leader waits (see is_better()). This is the limit of that wait, in
+// election timeouts.
 constexpr std::uint64_t kMaxDelayTimeouts = 3;
 
 }  // namespace
@@ -38,9 +39,9 @@ void DiskLatencyComparison::tick(Core& core, std::uint64_t blocked_ticks) {
   for (const PeerStatus& peer : status.peers) {
     measure(followers_[peer.member], peer, status.last, timeout_ticks);
   }
-  // Append a probe, an empty entry that times the followers' disks, once the leader's write has been blocked
-  // for a third of an election timeout. The result can then be known by half a timeout, when the write counts
-  // as stalled.
+  // Append a probe once the leader's write has been blocked for a third of an election timeout. The probe is
+  // an empty entry that tests how fast the followers' disks are. The leader's write counts as stalled only
+  // after half a timeout, so the probe's result can be known by then.
   if (!probe_ && blocked_ticks > 0 && blocked_ticks >= timeout_ticks / 3) {
     if (const auto index = core.propose_no_op()) probe_ = TimedEntry{*index, now_ticks_};
   }
@@ -80,7 +81,7 @@ void DiskLatencyComparison::measure(FollowerDisk& disk, const PeerStatus& peer, 
 
 // Returns true if the follower's disk counts as better than the leader's blocked disk. The follower must have
 // stored the probe (the empty entry that tick() appends), and two waits must have passed:
-// - Since the follower stored the probe, the leader has stayed blocked for as long as the follower took to
+// - After the follower stored the probe, the leader has stayed blocked for as long as the follower took to
 //   store it. This wait is at least kMinLeadTicks.
 // - In total, the leader has been blocked for twice as long as the follower's slowest recent write. This
 //   keeps leadership from circling among disks that all stall now and then.

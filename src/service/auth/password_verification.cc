@@ -135,8 +135,10 @@ base::Error wrong_password() {
   return wrong_password_error;
 }
 
-// Proposes the write if the password is correct, and a record of the failed login otherwise. The command is
-// prepared in both cases, so that the response time does not reveal whether the password was correct.
+// Proposes the write if the password is correct, and a record of the failed login otherwise. The write's
+// `prepare` step, which may hash a new password, runs in both cases, so that the response time does not
+// reveal whether the password was correct. If the state format is too old to count failed logins, a wrong
+// password instead fails the call at once.
 void propose_password_write(const std::shared_ptr<PendingPasswordWrite>& pending,
                             const PasswordAttempt& attempt, bool is_correct) {
   if (!is_correct && !attempt.origin) {

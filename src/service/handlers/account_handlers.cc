@@ -96,9 +96,9 @@ void create_account(const CreateAccountCall& call) {
     command.invitation = chat::hash_link_code(call->request().invitation());
   }
   // The state format decides whether the command may carry an origin and an invitation, and a lagging node
-  // may still have an old format. If the newest format is not usable yet, the precheck therefore uses a
-  // linearizable read, which brings this node's state and its format up to date. A request with an invitation
-  // is always checked with a linearizable read.
+  // may still have an old format. So unless this node already knows that the newest format is usable, the
+  // precheck uses a linearizable read. That read brings this node's state and its format up to date. A
+  // request with an invitation is always checked with a linearizable read.
   const bool may_read_stale = !command.invitation && is_format_usable(*call, chat::kNewestStateFormat);
   precheck_command(call, command, may_read_stale, [call, command] {
     hash_password(call, call->request().password(), [call, prepared = command](std::string hash) mutable {

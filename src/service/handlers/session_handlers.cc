@@ -116,8 +116,8 @@ void change_password(const CallPtr<v1::ChangePasswordRequest, v1::ChangePassword
   write.prepare = [call](chat::Command command, std::move_only_function<void(chat::Command)> then) {
     hash_password(call, call->request().new_password(),
                   [command = std::move(command), then = std::move(then)](std::string hash) mutable {
-                    // The command's request key holds a digest of the request's content. That digest excludes
-                    // passwords, so it remains valid after the hash is filled in.
+                    // The command's request key holds a digest of the request's content. That digest does not
+                    // cover passwords, so setting `new_password_hash` here does not make the digest invalid.
                     std::get<chat::ChangePassword>(command).new_password_hash = std::move(hash);
                     then(std::move(command));
                   });

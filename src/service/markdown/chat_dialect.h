@@ -1,5 +1,6 @@
-// The differences between Parley's Markdown and CommonMark that decide what is a mention (docs/markdown.md).
-// The web app applies the same rules in code_ranges.ts and references.ts, in web/src/ui/text.
+// Parley's Markdown differs from CommonMark (docs/markdown.md). This file implements the differences that
+// affect which text counts as a mention. The web app applies the same rules in code_ranges.ts and
+// references.ts, in web/src/ui/text.
 #pragma once
 
 #include <cstddef>

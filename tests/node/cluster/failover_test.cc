@@ -501,9 +501,9 @@ TEST(Failover, CheckerDetectsDuplicatedLostAndReorderedMessages) {
   EXPECT_THAT(find_violations({"0:1", "0:0"}, histories), ElementsAre("0:1 is out of order"));
 }
 
-// Reads at all nodes under load for `time`. If `with_kills` is set, it also kills and restarts the leader
-// repeatedly. Returns the number of reads that saw fewer messages than had been acknowledged before the read
-// began. Fails the test if no read succeeds.
+// Sends read requests to all nodes for the duration `time`, while other clients write. If `with_kills` is
+// set, the function also kills and restarts the leader repeatedly. Returns the number of reads that saw fewer
+// messages than had been acknowledged before the read began. Fails the test if no read succeeds.
 std::uint64_t count_outdated_reads(TestCluster& cluster, ReadMode mode, std::chrono::milliseconds time,
                                    bool with_kills) {
   const TestUser anna = cluster.make_user(cluster.wait_for_leader(), "anna");

@@ -10,8 +10,9 @@ namespace parley::testing {
 namespace {
 
 // Three accounts, of which ann and bob are in an open room. In the text of a request passed to `calls`, the
-// placeholders "$ann", "$bob", "$cat" and "$room" stand for their ids. Account names begin with "$prefix", so
-// "@$prefixbob" mentions bob.
+// placeholders "$ann", "$bob", "$cat" and "$room" stand for the ids of the accounts and of the room. The
+// placeholder "$prefix" stands for `prefix`, with which each account name begins, so "@$prefixbob" mentions
+// bob.
 struct SmallTeam {
   SmallTeam(const CaseContext& context, const std::string& prefix)
       : ann(context, prefix + "ann"),

@@ -97,8 +97,8 @@ bool ErasureTasks::erase_direct_messages(Task& task) {
   return false;
 }
 
-// Erases the account's messages and reactions in rooms, by scanning all rooms. The state keeps no lasting
-// record of the rooms that an account has left, and has no index on the sender, because such an index would
+// Erases the account's messages and reactions in rooms. All rooms must be scanned, because the state keeps no
+// lasting record of the rooms that an account has left, and has no index on the sender. Such an index would
 // slow down every send.
 bool ErasureTasks::erase_messages_in_rooms(const Task& task) {
   const AccountId account(task.subject);

@@ -1,5 +1,5 @@
 // PreferenceTable holds what each account has chosen for itself: its preferences for conversations, its quiet
-// hours and its saved messages. The tables exist from state format 5 on.
+// hours and its saved messages. These are kept in three SQL tables, which exist from state format 5 on.
 // Private to chat, and used only on the thread that owns the Store.
 #pragma once
 

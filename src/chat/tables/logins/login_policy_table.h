@@ -1,9 +1,10 @@
 // LoginPolicyTable holds the login policy, and decides when sessions must end even though they are in use. A
-// session's *forced end* is the earlier of two times: the end of the policy's maximum lifetime, and the
-// session's own deadline, if it has one. A Sweep deletes a session once its forced end has passed, so
-// ordinary calls need not check that time.
+// session's *forced end* is the earlier of two times: the end of the maximum lifetime that the policy allows
+// for sessions, and the session's own deadline, if it has one. A Sweep deletes a session once its forced end
+// has passed, so ordinary calls need not check that time.
 //
-// The tables exist from state format 9 on. Private to chat, and used only on the thread that owns the Store.
+// The SQL tables `login_policy` and `session_deadline` exist from state format 9 on. Private to chat, and
+// used only on the thread that owns the Store.
 #pragma once
 
 #include <optional>
