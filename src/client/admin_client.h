@@ -1,9 +1,10 @@
 // AdminClient sends an operator's requests to the node on this machine, over the admin socket in the node's
 // data folder. No token is needed, because any process that can open the socket counts as the operator.
-// Unlike Client, AdminClient never retries a call that may have taken effect. It retries for up to 5 seconds
-// while a node that has just started is not part of a cluster yet. If `waits_for_leader` is set, it also
-// retries while there is no leader. Both kinds of retry end after half of the call's timeout at the latest.
-// Each call blocks. Several threads may make calls at once.
+// Unlike Client, AdminClient never retries a call that may have taken effect. It does retry a refused call in
+// two cases. First, it retries for up to 5 seconds while a node that has just started is not part of a
+// cluster yet. Second, if `waits_for_leader` is set, it retries while there is no leader. Both kinds of retry
+// end after half of the call's timeout at the latest. Each call blocks. Several threads may make calls at
+// once.
 #pragma once
 
 #include <chrono>
@@ -37,9 +38,9 @@ class AdminClient {
   AdminClient(AdminClient&&) noexcept;
   AdminClient& operator=(AdminClient&&) noexcept;
 
-  // Calls the write method that the type of `request` selects. Generates a request id if the method takes one
-  // and the request's own is empty. If the outcome is unknown, the caller can retry safely with that id. For
-  // an admin operation, use run_operation() instead.
+  // Calls the write method that the type of `request` selects. If the method takes a request id and `request`
+  // has none, generates an id. If the outcome is unknown, the result contains the request id, and the caller
+  // can retry safely with that id. For an admin operation, use run_operation() instead.
   template <class Response>
   WriteOutcome<Response> write(auto request, const AdminCallOptions& call) {
     Response response;
@@ -79,8 +80,8 @@ class AdminClient {
  private:
   UntypedOutcome write_into(google::protobuf::Message& response, google::protobuf::Message& request,
                             const AdminCallOptions& call);
-  // Makes a unary call, with the retries described above. `call.timeout` counts from `began`. Returns nullopt
-  // on success.
+  // Makes a unary call, with the retries that the top of this file describes. `call.timeout` is measured from
+  // `began`. Returns nullopt on success.
   std::optional<AttemptError> invoke(const google::protobuf::Message& request,
                                      google::protobuf::Message& response, const AdminCallOptions& call,
                                      std::chrono::steady_clock::time_point began);

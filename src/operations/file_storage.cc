@@ -17,8 +17,9 @@
 namespace parley::operations {
 namespace {
 
-// The time limit for secure(), which makes sure that the file store has chunks before this node deletes its
-// copies. It is short because the scrubber waits for secure(), and membership changes wait for the scrubber.
+// The time limit for secure(). That method makes sure that chunks are in the file store before this node
+// deletes the local copies. The limit is short because the scrubber waits for secure(), and the removal or
+// replacement of a member waits for the scrubber (rule 23).
 constexpr std::chrono::seconds kSecureTimeout{10};
 constexpr std::chrono::seconds kStoreCheckTimeout{8};
 
@@ -110,8 +111,9 @@ void FileStorage::stop() {
   }
 }
 
-// Storing a chunk on the nodes is safe in every phase, because a node deletes its copy only after it has seen
-// the chunk in the store. An outdated phase therefore does no harm here.
+// `monitor_` may return an outdated phase of the move, which does no harm here. Storing a chunk on the nodes
+// is safe in every phase, because a node deletes its copy only after it has seen the chunk in the store.
+// Before a chunk goes to the store, upload_to_store() reads the current phase.
 void FileStorage::put(blobs::Blob blob, node::Deadline deadline, blobs::PutDone done) {
   if (const auto phase = monitor_.phase(); !configured_ || (phase && !node::uploads_to_store(*phase))) {
     router_.local().put(std::move(blob), deadline, std::move(done));
@@ -199,8 +201,9 @@ void FileStorage::get_from_store(const base::BlobHash& hash, node::Deadline dead
 }
 
 void FileStorage::download(const base::BlobHash& hash, node::Deadline deadline, blobs::GetDone done) {
-  // A download may wait in the queue for only half of its time, and then fails as overloaded, which callers
-  // can handle. If it started later, it could time out, and a long queue would look like a failed store.
+  // A download must start within half of the time that is left until `deadline`. If it is still queued then,
+  // it fails as overloaded, an error that callers can handle. A download that started later could time out,
+  // and a long queue would then look like a failure of the store.
   const node::Deadline now = std::chrono::steady_clock::now();
   const node::Deadline start_by = now + (deadline - now) / 2;
   configured_->downloads.submit(start_by, [this, hash, deadline, done = std::move(done)](
@@ -333,8 +336,9 @@ std::vector<health::Finding> FileStorage::findings() {
              "this node lacks files that may exist only in the original cluster's file store",
              "give all nodes the file-store and s3-* settings of the original cluster"}};
   }
-  // A node without the file-store setting asks the other members too. If one of them has the setting, the
-  // move to the store is waiting for this node, and the operator must see that here.
+  // Ask the other members for their reports, even if this node has no file-store setting. Another member's
+  // settings may request a move to the store. That move cannot begin until this node has the setting too, and
+  // this node's findings must show that to the operator.
   const MemberReports reports = cluster_.ask_members({});
   const auto requests_store = [](const auto& member) {
     return member.second && member.second->place == FilePlace::store;

@@ -27,12 +27,12 @@ class LoginApi {
 
   virtual ~LoginApi() = default;
 
-  // Replies with the same key on every node. Fails with KEYS_UNREADABLE if the cluster's keys cannot be
-  // decrypted.
+  // Replies with the login key, which is the same on every node. Fails with KEYS_UNREADABLE if the cluster's
+  // keys cannot be decrypted.
   virtual void get_key(node::Deadline deadline, Reply<LoginKey> reply) = 0;
 
-  // These methods call those of identity::OidcClient, and report its errors as SSO_REJECTED or
-  // SSO_UNAVAILABLE.
+  // Each of the next three methods calls the corresponding method of identity::OidcClient. They report that
+  // client's errors as SSO_REJECTED or SSO_UNAVAILABLE.
   virtual void check_provider(identity::OidcSettings settings, node::Deadline deadline,
                               Reply<void> reply) = 0;
   virtual void get_authorization_url(identity::OidcSettings settings, identity::LoginAttempt attempt,

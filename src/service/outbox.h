@@ -26,9 +26,9 @@ class Outbox : public ReplyStream {
       : max_messages_(max_messages), max_size_bytes_(max_size_bytes), wake_(std::move(wake)) {}
 
   // use_encoder() sets a function that turns each message into the bytes to write to the client. send() calls
-  // this encoder on the caller's thread. Several streams may share the encoded bytes, so the encoder counts
-  // them against the response budget, and each outbox counts only its own overhead. use_encoder() must be
-  // called before the first send().
+  // this encoder on the caller's thread. Several streams may share the encoded bytes, which must count only
+  // once against the response budget. The encoder therefore charges the bytes to the budget, and each outbox
+  // charges only its own overhead. use_encoder() must be called before the first send().
   using Encoded = std::shared_ptr<const std::string>;
   using Encoder = std::function<Encoded(std::string message, ResponseBudget* budget)>;
   void use_encoder(Encoder encoder) { encoder_ = std::move(encoder); }

@@ -23,15 +23,15 @@ inline constexpr std::string_view kJoinTokenFilePrefix = "code-";
 }
 [[nodiscard]] inline std::string ca_key_file(const std::string& folder) { return folder + "/authority.key"; }
 
-// Creates or replaces a file atomically. If root calls this, the file gets the owner of its folder, so that
-// the service can read it.
+// Creates or replaces a file atomically. If root calls this, the file gets the owner of its folder, so that a
+// parleyd that runs as that owner can read the file.
 [[nodiscard]] Result<void> write_tls_file(const std::string& path, std::string_view text,
                                           mode_t mode = kPrivateFileMode);
 
 [[nodiscard]] Result<Credential> load_credential(const std::string& chain_file, const std::string& key_file);
 [[nodiscard]] Result<CertificateAuthority> load_ca(const std::string& folder);
-// Calls `obtain_ca` and stores the resulting CA in `folder`. The callback runs only after checking that the
-// folder is writable and holds no CA yet, because the callback may use up a join token.
+// Calls `obtain_ca` and stores the resulting CA in `folder`. `obtain_ca` may use up a join token, so this
+// function first checks that the folder is writable and holds no CA yet.
 [[nodiscard]] Result<CertificateAuthority> store_ca(
     const std::string& folder, const std::function<Result<CertificateAuthority>()>& obtain_ca);
 

@@ -1,7 +1,7 @@
-// CertificateManager provides the TLS contexts with the certificates that a node currently presents. The node
-// issues its own certificate from the cluster's CA at startup and once a day, and never writes it to disk. If
-// the operator supplies certificate files for clients, the certificate manager reloads them when they change.
-// Background tasks install the certificates for ACME, and replace the CA.
+// CertificateManager creates a node's TLS contexts, which hold the certificates that the node currently
+// presents. The node issues its own certificate from the cluster's CA at startup and once a day, and never
+// writes it to disk. If the operator supplies certificate files for clients, the certificate manager reloads
+// them when they change. Background tasks install the certificates for ACME, and replace the CA.
 //
 // Thread-safe. The non-const methods and redeem_join_token() may block on disk I/O, so the network thread
 // must not call them.

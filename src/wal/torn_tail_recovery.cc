@@ -225,8 +225,8 @@ RecoveryStatus LogRecovery::read_segment(ScannedSegment& scanned) {
 }
 
 // Called for a segment that has data after its header. Reports damage if an earlier segment has non-zero
-// bytes after its intact batches. Those bytes cannot be a torn tail, because only the last write can be torn,
-// and all later segments would then be empty.
+// bytes after its intact batches. Those bytes cannot be a torn tail: only the last write can be torn, and the
+// data in `scanned` shows that a later write followed.
 RecoveryStatus LogRecovery::check_no_earlier_garbage(const ScannedSegment& scanned) const {
   for (const ScannedSegment& earlier : segments_) {
     if (&earlier == &scanned) break;
@@ -241,8 +241,8 @@ RecoveryStatus LogRecovery::check_no_earlier_garbage(const ScannedSegment& scann
 // Examines the bytes after the segment's last intact batch:
 // - If they are all zero, the log either ends here or continues in the next segment.
 // - Otherwise they are an invalid batch, which may be a torn tail.
-// - If a record of a later batch follows, the invalid batch had already been synced. It is then damaged and
-//   not torn.
+// - If a record of a later batch follows, the invalid batch is damaged and not torn. Each batch is synced
+//   before the next one is written, so the invalid batch had already been synced.
 RecoveryStatus LogRecovery::check_trailing_bytes(ScannedSegment& scanned, std::string_view bytes) {
   if (!next_batch_) {
     return damaged(scanned.name, scanned.end_bytes, "the first batch of the oldest segment is missing");
@@ -263,8 +263,9 @@ RecoveryStatus LogRecovery::check_end() {
   if (segments_.empty()) return {};
   const std::uint64_t newest = segments_.back().segment.header.number;
   if (!any_used_) {
-    // No segment has a batch. That is valid only if a crash interrupted the creation of the log, which
-    // creates segments 1 and 2 and then writes the first batch. Any other set of segments is damage.
+    // No segment has a batch. That is valid only if a crash interrupted the creation of the log. A new log
+    // creates segments 1 and 2, and then writes its first batch to segment 1. Such a crash therefore leaves
+    // segment 1, and possibly an empty segment 2. Anything else is damage.
     const std::size_t segment_count = segments_.size();
     if (segments_.front().segment.header.number != 1 || segment_count > 2 ||
         (segment_count == 2 && segments_[1].has_garbage)) {
@@ -398,9 +399,10 @@ RecoveryStatus LogRecovery::repair() {
   return rewrite_last_batch();
 }
 
-// Writes the last batch back in place and syncs it. After a failed fdatasync the kernel marks the pages as
-// clean, so the batch may exist only in the page cache, and a sync alone would write nothing. All earlier
-// batches are safe, because each was synced before the next was written.
+// Writes the last batch back in place and syncs it. The previous process run may have failed to sync this
+// batch. After a failed fdatasync, the kernel marks the pages as clean although they may exist only in the
+// page cache. A sync alone would then write nothing. All earlier batches are safe, because each was synced
+// before the next was written.
 RecoveryStatus LogRecovery::rewrite_last_batch() {
   if (!any_used_) return {};
   const ScannedSegment& scanned = segments_[last_used_];
@@ -419,7 +421,8 @@ RecoveryStatus LogRecovery::rewrite_last_batch() {
 
 // Overwrites a torn tail with zeros, which must be durable before new batches are written there. If the sync
 // of the zeros fails, they exist only in the page cache, and the next recovery would see nothing to repair.
-// So the segment is named NUMBER.tail until the sync has succeeded.
+// The segment is therefore named NUMBER.tail until the sync has succeeded. If the next recovery finds that
+// name, it writes the zeros again.
 //
 // The renames need no sync. If a power failure undoes the rename to NUMBER.tail, recovery finds what is left
 // of the torn tail again. If it undoes the rename back to NUMBER.log, recovery just writes the zeros again.

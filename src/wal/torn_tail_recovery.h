@@ -39,7 +39,7 @@ struct RecoveryResult {
 
 // Reads and repairs the log (see "Recovery" in docs/log-format.md). The folder must be locked. Returns
 // nullopt if there are no segments. If a crash interrupted the creation of the log, there are segments but no
-// batches, and `used` is empty.
+// batches, and RecoveryResult::used is empty.
 [[nodiscard]] std::expected<std::optional<RecoveryResult>, OpenError> recover(FileSystem& files,
                                                                               const std::string& folder,
                                                                               const Options& options);

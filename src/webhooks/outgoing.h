@@ -37,9 +37,10 @@ struct Call {
 // its host are checked whenever a request is sent. The error never quotes the URL, which may hold a secret.
 [[nodiscard]] std::expected<void, std::string> check_receiver_url(const std::string& url);
 
-// Builds one attempt of the call. Receivers reject old timestamps, so every retry needs a new request. There
-// must be at least one secret. While a secret is being replaced, pass the old and the new secret. The request
-// then has a signature for each.
+// Builds the request for one attempt of the call. The request carries `now_unix_s` as its timestamp.
+// Receivers reject old timestamps, so every retry needs a new request. There must be at least one secret.
+// While a secret is being replaced, pass the old and the new secret. The request then has a signature for
+// each.
 [[nodiscard]] outbound::Request make_request(const Call& call, std::span<const SigningSecret> secrets,
                                              std::int64_t now_unix_s);
 

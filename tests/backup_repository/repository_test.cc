@@ -52,8 +52,8 @@ class RepositoryTest : public ::testing::Test {
     return repository ? write_from(*repository, source) : std::unexpected(repository.error());
   }
 
-  // Sets the clock to `day`, writes a backup of `monday`, and returns its name. Each call uses a higher log
-  // position than the previous call, even if `day` is earlier.
+  // Sets the clock to `day`, writes a backup of the fake chat `monday`, and returns the backup's name. Each
+  // call uses a higher log position than the previous call, even if `day` is earlier.
   std::string write_on_day(int day, base::ClusterId cluster = kOurCluster) {
     now_unix_s = time_on_day(day);
     FakeSource source(monday, cluster, ++position);

@@ -197,8 +197,9 @@ AppliedCommand announce(StateMachine& machine, std::uint64_t position) {
   return applied ? *std::move(applied) : AppliedCommand();
 }
 
-// Transactions continue while another thread checkpoints the committed pages. SQLite's WAL must still be
-// restarted regularly, so that it stays bounded.
+// Transactions continue while another thread checkpoints the committed pages. SQLite can reuse its WAL from
+// the beginning only after a checkpoint has copied all of it. Such complete checkpoints must happen regularly
+// despite the new transactions, so that the size of SQLite's WAL stays bounded.
 TEST(Durability, BackgroundCheckpointRunsWhileEntriesAreApplied) {
   ChatHarness harness;
   StateOptions options = harness.options();

@@ -22,8 +22,8 @@ class FaultVfs {
   // called. A negative count disables the failures.
   void fail_writes_after(std::int64_t writes, int code);
   // Restricts the failures of writes, truncations and opens to files whose path ends with `path_suffix`, and
-  // to temporary files without a name. Writes to other files are not counted. This affects only files that
-  // are opened after the call.
+  // to temporary files without a name. Writes to other files count neither in writes() nor towards the limit
+  // of fail_writes_after(). The restriction applies only to files that are opened after this call.
   void fail_only_paths_ending_in(std::string path_suffix) { path_suffix_ = std::move(path_suffix); }
   void fail_syncs(bool fail) { syncs_fail_ = fail; }
   // Unlike fail_syncs(), the next two methods obey fail_only_paths_ending_in().

@@ -130,8 +130,8 @@ std::uint64_t applied_at(Cluster& cluster, int node) {
   return status.value_or(v1::GetStatusResponse()).applied_index();
 }
 
-// Runs a watch against five nodes, any of which the test can make lag by stalling its log syncs. A stalled
-// node stores no entries and therefore applies none, but clients can still reach it.
+// Runs a watch against five nodes. The test can stall any node's log syncs, so that the node lags behind. A
+// stalled node stores no entries and therefore applies none, but clients can still reach it.
 class MovingWatch : public ::testing::Test {
  protected:
   void SetUp() override {

@@ -77,8 +77,8 @@ class Upgrade : public ::testing::Test {
 
 TEST_F(Upgrade, RollingUpgradeWithDowngradeLosesNothing) {
   workload_.wait_for_more(500);
-  // If the old release supports file uploads, CreateFile must keep working during the upgrade. Otherwise it
-  // must be refused until all nodes are upgraded.
+  // If the old release supports file uploads, CreateFile must keep working during the upgrade. If the old
+  // release does not support them, CreateFile must be refused until all nodes are upgraded.
   const bool had_files = create_file_error().empty();
   restart_with_version(1, true);
   restart_with_version(2, true);

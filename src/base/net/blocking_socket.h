@@ -1,5 +1,6 @@
-// Connects to a server and waits for a socket, each with a deadline. These calls block, so they are meant for
-// commands and checks, never for a running node's network thread. Thread-safe.
+// Functions that connect to a server, or wait until a socket is ready for I/O. Each function blocks, at most
+// until its deadline. They are therefore meant for code such as CLI commands and health checks, never for a
+// running node's network thread. Thread-safe.
 #pragma once
 
 #include <chrono>

@@ -28,8 +28,9 @@ struct Sweep {
 };
 
 // Advances cluster time. The leader proposes a Tick when something, such as a session, is due to expire.
-// If something will expire later, the leader also proposes a Tick after a long time without entries.
-// Otherwise a new leader would lose that time, which is not in the log.
+// While something is waiting to expire later, the leader also proposes a Tick after a long period without
+// entries. This Tick records the elapsed time in the log. A new leader continues cluster time from the last
+// entry, so without the Tick a change of leader would postpone the expiry by that whole period.
 struct Tick {
   static constexpr std::uint32_t kNumber = 10;
   static constexpr StateFormat kSinceFormat = StateFormat::first;
@@ -74,7 +75,8 @@ struct CompareStates {
 
 // Raises the state to `format` and does nothing else. The leader proposes this command once all members
 // support the format, so that an upgraded chat gets the format's rules without any user's action. The leader
-// does not propose it for a state in format 1.
+// does not propose it for a state in format 1, which has no rooms or files to convert. Such a state is raised
+// by the first command that needs a newer format.
 struct RaiseFormat {
   static constexpr std::uint32_t kNumber = 33;
   static constexpr StateFormat kSinceFormat = StateFormat::fourth;
@@ -92,9 +94,9 @@ struct RaiseFormat {
 };
 
 // Stores a cluster record if its version is still `expected_version` (compare-and-set). The position of this
-// entry becomes the new version. A node proposes the same command again after a change of leader, and the
-// request key makes that repeat return the first result. Otherwise the repeat would fail, because the first
-// attempt has changed the version.
+// entry becomes the new version. A node may propose the same command again after a change of leader. The
+// state machine recognizes the repeated command by its request key, and returns the first result. Without the
+// key, the repeated command would fail, because the first attempt has changed the version.
 struct WriteRecord {
   static constexpr std::uint32_t kNumber = 45;
   static constexpr StateFormat kSinceFormat = StateFormat::sixth;

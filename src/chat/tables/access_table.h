@@ -1,8 +1,8 @@
 // AccessTable holds the registration setting, the chat's name, the invitation and password reset links, each
 // account's status, and the sessions' devices.
 //
-// The tables exist from state format 2 on. Format 5 adds the chat's name and the rooms that an invited
-// account joins. Private to chat, and used only on the thread that owns the Store.
+// The class uses several SQL tables, which exist from state format 2 on. Format 5 adds the chat's name and
+// the rooms that an invited account joins. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <expected>
@@ -72,8 +72,8 @@ class AccessTable {
   std::size_t erase_device(const SessionHash& session);
 
  private:
-  // An invitation link can list the rooms that the new account joins. Erases those lists for the links that
-  // no longer exist.
+  // An invitation link can list the rooms that the new account joins. This method erases the lists whose
+  // links no longer exist.
   void erase_unused_room_lists();
 
   Statements sql_;

@@ -70,8 +70,9 @@ std::optional<ImportTarget> Store::import_target(const ConversationSelector& sel
 }
 
 std::int64_t server_time_unix_ms(const StateRow& row) {
-  // Return a time at least one millisecond after that of the highest forgotten request id. A new request id
-  // from the same millisecond could sort before that id, and would then count as forgotten too.
+  // A client may generate a new request id from the returned time. That time must therefore be at least one
+  // millisecond after the time of the highest forgotten request id. A new id from the same millisecond could
+  // sort before the forgotten id, and would then count as forgotten too.
   const std::int64_t after_forgotten =
       row.highest_forgotten_id.is_none() ? 0 : row.highest_forgotten_id.unix_ms() + 1;
   return std::max(row.timestamp.wall_unix_ms, after_forgotten);

@@ -1,5 +1,5 @@
-// Finds this machine's addresses, and tests whether ports are free or reachable. The calls block.
-// Thread-safe.
+// Finds this machine's addresses, and tests whether ports are free or reachable. These functions are blocking
+// and thread-safe.
 #pragma once
 
 #include <chrono>

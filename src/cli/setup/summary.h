@@ -32,8 +32,8 @@ struct Summary {
   std::string backup_key_file;
   bool has_new_backup_key = false;
 
-  // The invitation link with which the first admin registers. Empty after a join, and if the chat already has
-  // accounts.
+  // The invitation link with which the first admin registers. Empty if this machine has joined an existing
+  // cluster, or if the chat already has accounts.
   std::string admin_link;
 };
 

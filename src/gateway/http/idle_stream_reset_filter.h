@@ -1,8 +1,9 @@
-// IdleStreamResetFilter removes from a client's HTTP/2 input the RST_STREAM frames for idle client streams,
-// whose ids are above the highest id that the client has opened. gRPC's core library sends such a frame when
-// a call is cancelled before its headers were sent. RFC 9113 (section 6.4) makes that a connection error,
-// which would end all other calls on the connection. Http2Connection disables the filter unless the client's
-// first SETTINGS frame shows that the client uses that library. Used only on the network thread.
+// IdleStreamResetFilter removes the RST_STREAM frames for idle streams from a client's HTTP/2 input. A
+// client's stream is idle if its id is above the highest id that the client has opened. gRPC's core library
+// resets an idle stream when a call is cancelled before its headers were sent. RFC 9113 (section 6.4) treats
+// such a reset as a connection error, which would end all other calls on the connection. Http2Connection
+// disables the filter unless the client's first SETTINGS frame shows that the client uses that library. Used
+// only on the network thread.
 #pragma once
 
 #include <cstddef>

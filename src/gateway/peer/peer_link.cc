@@ -15,8 +15,8 @@ namespace parley::gateway {
 
 namespace {
 
-// The limit for queued bulk messages. A bulk message is a blob message, a forwarded call or a call's
-// response, if its size exceeds kBulkMessageBytes. The limit keeps Raft messages from waiting behind much
+// The limit for queued bulk messages. Blob messages, forwarded calls and responses to calls all count as bulk
+// messages if they are larger than kBulkMessageBytes. The limit keeps Raft messages from waiting behind much
 // bulk data. A bulk message may exceed the limit if the queue holds no other bulk message.
 constexpr std::size_t kMaxQueuedBulkBytes = 2UL * 1024 * 1024;
 
@@ -265,8 +265,9 @@ void PeerLink::on_connection_ended(bool was_established, bool timed_out, const s
   }
   if (!refusal.empty()) {
     if (id_.is_none()) {
-      // Log the rejection with the --join address that this link dials. The node's status can name a
-      // rejecting peer only by its node id, which is not known here.
+      // This link dials a --join address, and does not know the peer's node id. This node's status can name a
+      // rejecting peer only by that id. Log the rejection with the address, so that the operator can tell
+      // which peer sent it.
       const std::string& address = addresses_[address_index_ % addresses_.size()];
       if (context_.hello.has_cluster_id()) {
         context_.warn_once(fmt::format("{} refused to admit this node: {}", address, refusal));

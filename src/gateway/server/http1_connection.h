@@ -3,8 +3,8 @@
 // hands the socket over if the first bytes belong to HTTP/2 or to the peer protocol.
 //
 // An idle connection holds no buffer. Input is read into a buffer that all connections share, and output is
-// written immediately as far as the socket accepts it. The connection is kept alive by the Listener and by
-// pending waits on its socket. Used only on the network thread.
+// written immediately as far as the socket accepts it. The Listener and the pending waits on the socket share
+// ownership of the Http1Connection. Used only on the network thread.
 #pragma once
 
 #include <chrono>

@@ -1,6 +1,6 @@
 // Decides which messages can never have an effect again. Once they are removed, states that differ only in
-// such messages become equal. The rules are assumptions about raft::Core, so the tests compare a search that
-// uses them with a search that does not.
+// such messages become equal. These decisions rest on assumptions about how raft::Core behaves. To check the
+// assumptions, the tests compare a search that removes the messages with a search that keeps them.
 // All functions are pure.
 #pragma once
 

@@ -26,14 +26,15 @@
 namespace parley::lab::model_checker {
 
 enum class NodeStateId : std::uint32_t {};
-// Identifies the part of a node's state that a new term does not reset, such as the log (NodeKey::lasting).
-// With Reductions::term_order, a node whose term is below another node's takes only steps that raise its
-// term. For such a node, ClusterModel::canonical() compares only the lasting part, because the node's next
-// step resets the rest. The exception is a node with a TimeoutNow in its inbox, whose full state still
-// matters.
+// Identifies the lasting part of a node's state (NodeKey::lasting). That is the part that a new term does not
+// reset, such as the log. With Reductions::term_order, a node whose term is below another node's takes only
+// steps that raise its term. For such a node, ClusterModel::canonical() compares only the lasting part,
+// because the node's next step resets the rest. However, canonical() compares the full state if the node has
+// a TimeoutNow in its inbox. A node accepts that message only from its current leader, and the lasting part
+// does not say who the leader is.
 enum class LastingStateId : std::uint32_t {};
-// Identifies a node's "outcome": its term, log, synced log and commit index together. The report counts the
-// reachable combinations of outcomes.
+// Identifies a node's "outcome": its term, log, synced log and commit index together. The model checker
+// prints how many different combinations of the three nodes' outcomes it has reached.
 enum class OutcomeId : std::uint32_t {};
 enum class ProblemId : std::uint32_t { none = 0 };
 
@@ -112,8 +113,9 @@ class NodeTable {
   [[nodiscard]] NodeFacts facts_of(const ModelNode& node);
   [[nodiscard]] Transition run_core(NodeStateId state, Input input);
   [[nodiscard]] Transition run_under_all_permutations(NodeStateId state, Input input);
-  // Records that states[p] is the image of states[0] under permutation p. An image is the same state with the
-  // node ids permuted. Returns false if that contradicts the states' NodeFacts or their known images.
+  // An image of a state is the same state with the node ids permuted. This method records that states[p] is
+  // the image of states[0] under permutation p. Returns false if this relation contradicts the states'
+  // NodeFacts or their known images.
   [[nodiscard]] bool link_images(const PerPermutation<NodeStateId>& states);
   [[nodiscard]] NodeFacts image_of(const NodeFacts& original, std::size_t permutation);
 

@@ -28,8 +28,9 @@ class HeartbeatReports {
   // If `out` is a heartbeat or a response to one, adds this node's report to it, such as the wall time and
   // the space level.
   void attach(RaftMessage& out, SteadyTime now);
-  // Records the values that the sender has attached to `message`, such as its wall time. Raft must have
-  // handled the message first, because the message may change who is the leader.
+  // Records the values that the sender has attached to `message`, such as its wall time. The wall time in a
+  // request is recorded only if the sender is the leader. Raft must therefore have handled the message first,
+  // because the message may come from a new leader.
   void on_message(const raft::Member& from, const RaftMessage& message, SteadyTime now);
 
  private:

@@ -94,8 +94,8 @@ class RaftLog final : public OrderedLog {
 
   // Returns true once the log on disk has switched to the most recently installed snapshot.
   [[nodiscard]] bool is_install_stored() const { return stored_batch_ >= install_batch_; }
-  // Is set if the last take_output() found that this node needs a snapshot, because the leader has compacted
-  // the entries that it lacks.
+  // Returns a value if the last take_output() found that this node needs a snapshot. That happens when this
+  // node lacks entries that the leader has already compacted.
   [[nodiscard]] const std::optional<raft::SnapshotWanted>& snapshot_wanted() const {
     return snapshot_wanted_;
   }

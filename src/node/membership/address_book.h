@@ -1,7 +1,8 @@
 // AddressBook records where each peer can be reached. The sources are the peer's own Hello, other members
-// that are connected to the peer, the `--cluster` list, and the log (AnnounceNode). All addresses are tried,
-// and the node that answers proves its identity, so a cluster whose addresses have all changed can reconnect.
-// A node with an empty log or without a leader also dials the `--join` addresses.
+// that are connected to the peer, the `--cluster` list, and the log (AnnounceNode). This node tries all of a
+// peer's addresses. An outdated address does no harm, because the node that answers must prove its identity.
+// A cluster can therefore reconnect even after all its addresses have changed, as long as one of the sources
+// has the new addresses. A node with an empty log or without a leader also dials the `--join` addresses.
 //
 // Used only on the core thread.
 #pragma once

@@ -57,8 +57,9 @@ class MembershipManager {
   // report whether their state is intact, but a peer with an unusable state reports that it is ineligible to
   // lead. So pass false for every ineligible peer.
   void set_has_space_and_intact_state(base::NodeId id, bool value) { candidacies_[id].is_sound = value; }
-  // Records the format of this node's state. Any format after the first proves that every member's release
-  // can read the list of removed members in a configuration.
+  // Records the format of this node's state. Only release 0.1.1 cannot read the list of removed members in a
+  // configuration, and that release supports only the first format. Any later format therefore proves that
+  // every member can read the list.
   void set_state_format(chat::StateFormat format) { state_format_ = format; }
   // Forgets whether the peers have free space and an intact state, because reports from an earlier term may
   // be out of date.
@@ -91,8 +92,9 @@ class MembershipManager {
   struct TrackedNode {
     Hello hello;
     SteadyTime last_hello_at;
-    // For a joining node, when its request was last forwarded to the leader. For a non-member, when it was
-    // last asked for its last committed entry, which shows whether it was removed.
+    // For a joining node, this is when its request was last forwarded to the leader. For a non-member, this
+    // is when the last `commit_query` was sent to it. The answer to that query shows whether the non-member
+    // was removed from the cluster (see RemovalMessage).
     SteadyTime last_sent_at;
     HelloSource source = HelloSource::direct;
     // Whether the warning that the cluster is full has been logged for this node.
@@ -130,7 +132,7 @@ class MembershipManager {
   // Must not be called while is_waiting_for_hello() is true.
   [[nodiscard]] raft::PolicyResult consult_policy(const AdminOperation& operation) const;
   // Executes a decision of the membership policy. Returns the position of the new configuration entry, or
-  // nullopt if the decision was about leadership or Raft rejected the change.
+  // nullopt if the decision was about leadership, or if Raft rejected the change.
   std::optional<EntryId> execute(const raft::Decision& decision);
 
   RaftLog& log_;

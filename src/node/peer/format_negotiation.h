@@ -1,7 +1,8 @@
-// FormatNegotiation finds the newest command type that all members support. This matters during a rolling
-// upgrade or downgrade, because a node stops if the log contains a command that its release does not know.
-// The class also checks whether all members support a given version of the peer protocol. It takes each
-// member's versions from that member's last Hello, even while the member is offline.
+// FormatNegotiation finds the newest command type that all members support. That type shows which state
+// formats they all support. This matters during a rolling upgrade or downgrade, because a node stops if the
+// log contains a command that its release does not know. The class also checks whether all members support a
+// given version of the peer protocol. It takes each member's versions from that member's last Hello, even
+// while the member is offline.
 //
 // Passive. Used only on the core thread.
 #pragma once
@@ -27,8 +28,8 @@ class FormatNegotiation {
     }
   }
 
-  // Returns the newest command that all members support. `default_if_unseen` is assumed for members that have
-  // not sent a Hello.
+  // Returns the number of the newest command type that all members support. If a member has not sent a Hello,
+  // the number of its newest command type is assumed to be `default_if_unseen`.
   [[nodiscard]] std::uint32_t newest_common_command(const raft::Configuration& members,
                                                     const raft::Member& self,
                                                     std::uint32_t default_if_unseen) const {

@@ -51,10 +51,11 @@ backup::Status pack_backup(backup::Source& source, const std::function<backup::S
 
 }  // namespace
 
-// While a DeletionPause exists, the deletion of blobs is paused. A backup must create one before it starts
-// its read barrier. Otherwise a user could delete a file just after the barrier, and the leader could remove
-// the file's objects from the file store. If this node had not applied that deletion yet, the backup would
-// list the file but could not read its contents.
+// While a DeletionPause exists, this node deletes no blobs. The node also reports that it is making a backup,
+// so the leader postpones deletions from the file store. A backup must create a DeletionPause before it
+// starts its read barrier. Otherwise a user could delete a file just after the barrier, and the leader could
+// remove the file's objects from the file store. If this node had not applied that deletion yet, the backup
+// would list the file but could not read its contents.
 class BackupMaker::DeletionPause {
  public:
   explicit DeletionPause(BackupMaker& maker) : maker_(maker) { maker_.count_deletion_pauses(1); }

@@ -25,8 +25,9 @@ base::Result<KeysPtr> keys_for_test_push(const DeliveryContext& context) {
   return context.keys.get(node::ReadMode::linearizable);
 }
 
-// Returns a timeout that ends before the call's deadline if enough time is left, so that the caller learns
-// why the push failed.
+// Returns a timeout for the request to the push service. If enough time is left, the timeout ends before
+// `deadline`, the deadline of the client's call. The client then receives the reason why the push failed,
+// instead of a timeout of its own call.
 std::chrono::milliseconds timeout_before(node::Deadline deadline) {
   constexpr std::chrono::milliseconds kTimeToRespond{500};
   const auto left =

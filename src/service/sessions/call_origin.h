@@ -1,5 +1,5 @@
-// Derives a call's origin (address, network and device) in the form that sessions and the audit log store.
-// Internal to src/service.
+// Derives a call's origin (address, network and device), in the form in which it is stored in sessions and in
+// the audit log. Internal to src/service.
 #pragma once
 
 #include <string_view>

@@ -1,6 +1,6 @@
-// Lenient access to the members of a payload. Senders write null for what they leave out, and numbers for
-// text and for flags. These functions therefore never fail: a member that is missing or cannot be converted
-// counts as empty.
+// Lenient access to the members of the JSON objects in a webhook's payload. Some senders write null instead
+// of leaving a member out, or write a number where a string or a boolean is expected. These functions
+// therefore never fail: a member that is missing or cannot be converted counts as empty.
 #pragma once
 
 #include <nlohmann/json.hpp>

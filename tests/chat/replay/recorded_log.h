@@ -1,4 +1,5 @@
-// Writes and reads the text files in which the logs of tests are recorded (see replay_test.cc).
+// Writes and reads recorded logs. A recorded log is a text file with the Raft log of a test, which
+// replay_test.cc applies again.
 //
 // Each line holds one command: the state format that it requires, its cluster time and its wall time in
 // milliseconds, and its encoding in hex. The first command has position 2, after the bootstrap entry.

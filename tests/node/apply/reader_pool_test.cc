@@ -82,10 +82,11 @@ TEST_F(ReaderPoolTest, RefusesToReadStateAheadOfLog) {
   expect_read_at(6, 3);
 }
 
+// Simulates this sequence of events:
 // 1. A stale read is queued. Its minimum position is 6, which is what the state has committed at that time.
-// 2. The state reaches position 10, and the age of stale reads is updated to match.
+// 2. The state reaches position 10. Stale reads now report that their data is as recent as position 10.
 // 3. The state fails, and has been rebuilt only up to position 6 when the read runs.
-// The read must fail, because it would report the age of data that it cannot see.
+// The read must fail, because it would see only position 6 but report the age of position 10.
 TEST_F(ReaderPoolTest, RefusesToReadStateBehindPreviouslyCommittedPosition) {
   ASSERT_NO_FATAL_FAILURE(apply_up_to(6));
   start();

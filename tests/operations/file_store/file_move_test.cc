@@ -195,8 +195,8 @@ class FileMove : public ::testing::Test, public FileWorkload {
   }
   void TearDown() override { EXPECT_EQ(cluster.has_lost_file, expects_loss_); }
 
-  // Returns a function that opens the store, but first moves all files back to the nodes. The move thus
-  // overtakes the operation that calls this function.
+  // Returns a callback that moves all files back to the nodes, and then opens the store. The move thus
+  // overtakes any operation that uses the callback to open the store.
   OpenStore overtaken_opener() {
     return [this](const node::FileStorageRecord& record) {
       cluster.place = FilePlace::nodes;
@@ -297,8 +297,9 @@ TEST_F(FileMove, MemberThatDoesNotRespondPostponesTheDeletionAndIsReported) {
     return mover.blockers().silent_member.value();
   };
   EXPECT_EQ(silent_member_after_steps(), 2U);
-  // A member with an older release does not postpone the deletion. That release has no file store, so it
-  // cannot be reading a backup's chunks from the store.
+  // A silent member postpones the deletion of objects because it might be reading them for a backup. A member
+  // with an older release does not postpone the deletion, because that release never reads from the file
+  // store.
   cluster.other_members[base::NodeId(2)] =
       std::unexpected(base::refused(base::Code::unimplemented, "OLDER_RELEASE", "older"));
   EXPECT_EQ(silent_member_after_steps(), 0U);
