@@ -9,8 +9,9 @@
 namespace parley::chat {
 namespace {
 
-// The commands that a bot may run with one of its tokens. Every other command from a bot is refused. When a
-// new command is added to Parley, bots therefore cannot run it until it is listed here.
+// The commands that a bot may run. The executor checks this list for every command that has a request id, and
+// refuses a bot's command that is not listed. When a new command with a request id is added to Parley, bots
+// therefore cannot run it until it is listed here.
 using CommandsForBots =
     boost::mp11::mp_list<SendMessage, ChangeMessage, MarkRead, DeleteMessages, SetMemberState,
                          MarkActivityRead, MarkUnread, FollowThread, MarkThreadRead, SaveMessage, CreateFile,
