@@ -1,5 +1,5 @@
-// Signs ACME requests as JSON Web Signatures (RFC 8555, section 6.2), and computes the other values that
-// derive from a key or a certificate.
+// Signs ACME requests as JSON Web Signatures (RFC 8555, section 6.2), and computes two other values that ACME
+// needs: the answer to a challenge, and a certificate's id for ARI.
 #pragma once
 
 #include <string>
@@ -20,8 +20,8 @@ namespace parley::acme {
 [[nodiscard]] tls::Result<std::string> key_authorization(const std::string& token,
                                                          std::string_view account_key_pem);
 
-// Returns the id by which renewal information refers to a certificate (RFC 9773, section 4.1). Returns an
-// empty string if the certificate lacks the extension that the id needs.
+// Returns the id by which ACME Renewal Information (ARI) refers to a certificate (RFC 9773, section 4.1).
+// Returns an empty string if the certificate has no Authority Key Identifier, which is part of the id.
 [[nodiscard]] std::string renewal_id(const tls::IssuedCertificate& certificate);
 
 }  // namespace parley::acme

@@ -3,7 +3,8 @@
 //
 // A backup is a sequence of Zstandard frames. All except the state are skippable frames, so `zstd -d`
 // extracts just the state. Integers are little-endian. A backup with blobs has format 2. A backup without
-// blobs has format 1 and no count frame. The frames, each starting with its magic bytes in hex, are:
+// blobs has format 1, and omits the frame that is called "count" below. Each skippable frame starts with four
+// magic bytes, shown here in hex, and a u32 with the size of the rest of the frame. The frames are:
 //
 // - header: 50 2a 4d 18, u32 72, "PARLEYBACKUP", u32 format, the 16-byte cluster id, and five u64:
 //   position, creation time, state size, hash version and state hash
@@ -48,8 +49,9 @@ class Packer {
   explicit Packer(const Contents& contents);
   ~Packer();
   // Pass the whole state to pack(), in pieces, and then each blob to pack_blob(). An empty blob marks a
-  // missing one. Each call returns the next bytes of the backup, which may be empty. The last call's result
-  // includes the trailer.
+  // missing one. Each call returns the next bytes of the backup, which may be empty. The Packer knows the
+  // state's size and the number of blobs from `contents`, and adds the trailer to the result of the last
+  // call.
   [[nodiscard]] std::string pack(std::string_view state);
   [[nodiscard]] std::string pack_blob(std::string_view blob);
 
@@ -60,8 +62,9 @@ class Packer {
 
 class Unpacker {
  public:
-  // Receives the state in consecutive pieces, and then each blob that is not missing, in one piece. The
-  // blobs' offsets continue from `state_bytes`. The data is unverified until finish() has succeeded.
+  // Receives the state in consecutive pieces, and then each blob that is not missing, in one piece.
+  // `offset_bytes` is the total size of all earlier pieces, so the first blob has the offset
+  // `contents.state_bytes`. The data is unverified until finish() has succeeded.
   using Sink =
       std::function<Status(std::string_view bytes, std::uint64_t offset_bytes, const Contents& contents)>;
   explicit Unpacker(Sink sink);

@@ -29,9 +29,9 @@ base::Code to_code(grpc::StatusCode code) {
   return number >= 0 && number <= 16 ? static_cast<base::Code>(number) : base::Code::unknown;
 }
 
-// A node of another cluster rejects the client's token with this reason, without executing the request. Every
-// node rejects a damaged token with the same reason. With such a token, all servers therefore count as
-// foreign (see client/foreign_servers.h).
+// A node of another cluster rejects the client's token with this reason, without executing the request. The
+// client then treats that node as a foreign server (see client/foreign_servers.h). Every node rejects a
+// damaged token with the same reason, so a client with a damaged token treats all servers as foreign.
 constexpr const char* kForeignTokenReason = "TOKEN_MALFORMED";
 
 // Returns true if the server has no such method, as on a peer port. gRPC then returns UNIMPLEMENTED with no

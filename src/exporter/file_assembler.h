@@ -1,6 +1,7 @@
-// FileAssembler joins the blobs of a backup into the uploaded files, in the export's folder `files`. After
-// writing a file, it deletes the blobs that no other file uses, so that the disk need not hold all files
-// twice. Not thread-safe.
+// FileAssembler rebuilds the uploaded files in the export's folder `files`. It reads their blobs from an
+// UnpackedBackup, which is a temporary copy of a backup. After writing a file, it deletes that file's blobs
+// from the copy, unless another file uses them too. That way the disk need not hold all files twice. Not
+// thread-safe.
 #pragma once
 
 #include <cstdint>

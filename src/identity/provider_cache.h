@@ -1,6 +1,6 @@
-// Caches the results of discovery for a few issuers. Private to this layer, and thread-safe. No lock is held
-// during a request, because a thread that waited for the lock could not be stopped while the provider is
-// slow.
+// Caches the results of OpenID Connect discovery (a provider's endpoints and keys) for a few issuers. Private
+// to this layer, and thread-safe. No lock is held during a request to the provider. Otherwise a slow provider
+// would keep other threads waiting for the lock, and such a wait cannot be cancelled.
 #pragma once
 
 #include <cstdint>

@@ -31,8 +31,9 @@ using LoopClock = std::chrono::steady_clock;
 // server stay in `waiting_`. When they start, they can reuse the connections that the first requests have
 // opened. So a burst of pushes does not cost one TLS handshake for each push.
 //
-// CURLOPT_PIPEWAIT has the same purpose, but libcurl keeps the waiting requests of all servers in one queue.
-// A server that never finishes its handshake would then delay the requests to other servers.
+// libcurl's option CURLOPT_PIPEWAIT has the same purpose, but is not used here. With that option, libcurl
+// keeps the waiting requests of all servers in one queue. A server that never finishes its handshake would
+// then delay the requests to other servers.
 constexpr std::size_t kMaxConnectingPerServer = 16;
 // A request that has been connecting for this long no longer counts towards that limit.
 constexpr std::chrono::seconds kSlowConnection{1};
@@ -48,8 +49,9 @@ int limit_retransmissions(void* /*context*/, curl_socket_t descriptor, curlsockt
 
 // Makes `transfer` trust the system's CAs and those in `extra_cas_pem`.
 void trust_system_and_extra_cas(CURL* transfer, std::string extra_cas_pem) {
-  // libcurl would parse the system's whole CA bundle for each new connection. The system's CA folder holds
-  // the same CAs, and OpenSSL reads only the one that it needs from there.
+  // If libcurl knows the system's CA folder, turn off the CA bundle file. Otherwise libcurl would parse the
+  // whole bundle for each new connection. The folder holds the same CAs, and OpenSSL reads only the CA that
+  // it needs from there.
   if (curl_version_info(CURLVERSION_NOW)->capath != nullptr) {
     curl_easy_setopt(transfer, CURLOPT_CAINFO, nullptr);
   }

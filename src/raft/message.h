@@ -37,7 +37,8 @@ struct VoteResponse {
   bool operator==(const VoteResponse&) const = default;
 };
 // Raft's AppendEntries request. The receiver accepts it only if its log has an entry with `prev_index` and
-// `prev_term`, or if it knows that `prev_index` is committed.
+// `prev_term`, or if it knows that `prev_index` is committed. A committed entry needs no comparison, because
+// the leader is certain to have the same entry at that index.
 struct AppendRequest {
   Index prev_index;
   Term prev_term;
@@ -83,8 +84,8 @@ struct TimeoutNow {
   bool by_order = false;  // True if an operator chose the receiver, which then leads regardless of priority.
   bool operator==(const TimeoutNow&) const = default;
 };
-// Sent by the leader when it has compacted entries that the follower needs. The message carries only
-// metadata. The caller transfers the snapshot itself, outside the core.
+// Sent by the leader if the follower needs entries that compaction has removed from the leader's log. The
+// message carries only metadata. The core's caller must transfer the snapshot's data separately.
 struct SnapshotOffer {
   CompactionPoint point;
   bool operator==(const SnapshotOffer&) const = default;

@@ -38,8 +38,8 @@ CertificateProblem CertificateManager::problem() const {
 CertificateProblem CertificateManager::check_files(const Credential& files, const Context& serving,
                                                    std::int64_t now_unix_s) const {
   // The chain in `files` is verified against the system's roots, the cluster's CA, and any root in the chain
-  // that is being served. Clients that accept the served chain already trust its root, so the renewed file
-  // may omit that root.
+  // that is currently loaded (`file_credential_`). Clients that accept the loaded chain already trust its
+  // root. So if `files` holds a renewed certificate, its chain may omit that root.
   const std::string roots =
       cas_.current().credential().chain_pem + (file_credential_ ? file_credential_->chain_pem : "");
   CertificateProblem found = verify_chain(files, roots, now_unix_s);
@@ -139,10 +139,10 @@ Result<bool> CertificateManager::reload_files(std::int64_t now_unix_s) {
   if (!context) {
     return std::unexpected(options_.chain_file + " with " + options_.key_file + ": " + context.error());
   }
-  // check_files() returns a certificate's worst defect, such as a missing issuer or its expiry. Keep the
-  // loaded certificate if the new files have a worse defect. Every refresh checks the files again, so a
-  // certificate that is not valid yet is loaded once it becomes valid. At startup, accept the files despite
-  // any defect, because the cluster may need this node.
+  // check_files() returns a certificate's worst defect, for example that it has expired or that its issuer is
+  // missing. Keep the loaded certificate if the new files have a worse defect. Every refresh checks the files
+  // again, so a certificate that is not valid yet is loaded once it becomes valid. At startup, accept the
+  // files despite any defect, because the cluster may need this node.
   if (file_credential_) {
     const CertificateProblem new_problem = check_files(*credential, *context, now_unix_s);
     if (new_problem.kind > check_files(*file_credential_, *default_for_clients_, now_unix_s).kind) {

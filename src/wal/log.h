@@ -27,15 +27,17 @@ struct Options {
   std::uint64_t segment_size_bytes = 16ULL * 1024 * 1024;
   // How many bytes of the newest entries open() returns in memory.
   std::size_t recovered_tail_bytes = 64 * 1024 * 1024;
-  // Determines the segment salts and the incarnation of a new log. The caller must get a new random seed from
-  // the operating system for every open().
+  // Determines the incarnation of a new log, and the salt of each new segment. A salt is a random number that
+  // goes into the segment's checksums. These values must not repeat, so the caller must get a new random seed
+  // from the operating system for every open().
   std::uint64_t seed = 0;
   // Whether a background thread creates segments in advance. If false, as in the simulator, append() creates
   // them itself.
   bool preallocates_in_thread = true;
   // The disk space that must remain free after a segment is created. The requirement is capped at a sixteenth
-  // of the disk. The space is left for the state, because entries can be compacted only after they have been
-  // applied, and applying them can make the state grow.
+  // of the disk. The space is left for the state, which can grow when entries are applied. If the log filled
+  // the disk, its entries could not be applied. The log could then not shrink either, because only applied
+  // entries can be compacted.
   std::uint64_t min_free_bytes = 0;
 };
 
@@ -92,9 +94,9 @@ class Log {
   [[nodiscard]] DiskResult<void> append(const raft::StorageBatch& batch);
   // Group commit: stores several batches that queued up while the disk was busy, with one write and one sync.
   //
-  // A batch that installs a snapshot starts a new write (rule 8). If that write fails, the earlier batches
-  // are already stored, and a retry would store them twice. A caller that retries after errors must therefore
-  // make sure that only the first of `batches` installs a snapshot.
+  // As an exception, a batch that installs a snapshot starts a new write (rule 8). If that write fails, the
+  // earlier batches are already stored, and a retry would store them twice. A caller that retries after
+  // errors must therefore make sure that no batch after the first in `batches` installs a snapshot.
   [[nodiscard]] DiskResult<void> append_all(std::span<const raft::StorageBatch> batches);
   // Writes a seal, which is a batch without entries. Recovery never discards a batch that has a successor, so
   // after a seal, damage to the previous batch cannot be mistaken for a torn tail. Does nothing if the last
@@ -106,7 +108,7 @@ class Log {
   // afterwards to free the space.
   [[nodiscard]] DiskResult<void> compact(const raft::CompactionPoint& point);
   // Continues the log in the next segment although the current segment is not full, so that the current
-  // segment can be deleted once its entries are compacted. Call delete_compacted_segment() afterwards.
+  // segment can be deleted once its entries are compacted. Once they are, call delete_compacted_segment().
   [[nodiscard]] DiskResult<void> start_new_segment();
   // Deletes the oldest segment if compaction has made all of it obsolete. It deletes only one segment per
   // call, because each deletion needs a sync of the folder, during which batches must wait. Returns false if
@@ -116,14 +118,15 @@ class Log {
   // entries or the next seal, and is repeated at the start of every segment so that it survives compaction.
   void set_peer_positions(std::vector<PeerPosition> peers);
 
-  // Returns consecutive stored entries, starting at `first`, of about `max_size_bytes` in total but at least
-  // one. Returns an empty vector if `first` is compacted or beyond the end of the log. The result is
-  // consistent: all its entries were in the log at the same moment.
+  // Returns consecutive stored entries, starting at `first`. Their total size is about `max_size_bytes`, but
+  // the first entry is returned even if it is larger. Returns an empty vector if `first` is compacted or
+  // beyond the end of the log. The result is consistent: all its entries were in the log at the same moment.
   [[nodiscard]] DiskResult<std::vector<raft::Entry>> read(raft::Index first,
                                                           std::size_t max_size_bytes) const;
 
-  // Returns the highest index up to which the log can be compacted while keeping enough of its newest
-  // segments to total at least `size_bytes`. Returns none if there is no such index.
+  // Takes segments from the newest backwards, until their sizes add up to at least `size_bytes`. Returns the
+  // index of the last entry before those segments, so a compaction up to that index keeps them. Returns none
+  // if there is no such entry.
   [[nodiscard]] raft::Index last_before_newest(std::uint64_t size_bytes) const;
 
   // The number of batches that were synced since open(). For tests and metrics.

@@ -148,8 +148,8 @@ Parsed parse_with_md4c(const std::string& text) {
   return parsed;
 }
 
-// Returns a few lines that are dense with markup. No line is blank, so that a test can expect the writer to
-// keep every line as it is.
+// Returns a few lines that are dense with markup. No line is blank, because MarkdownWriter drops blank lines
+// at both ends of a message, and a test expects it to keep every line as it is.
 std::string random_markup(std::mt19937& random) {
   static constexpr auto kPieces = std::to_array<std::string_view>({"*",
                                                                    "**",

@@ -99,9 +99,9 @@ CommandResult CommandExecutor::apply(const ImportMessage& command) {
   if (details && !details->files.empty()) {
     const std::string names = attach_files(details->files, command.conversation);
     row.body = row.body.empty() ? names : row.body;
-    // If a message was sent with files but no caption, a Parley export gives the list of file names as its
-    // text. So take the message's original text, from before any edits. If that text differs from the list of
-    // file names, the message has a caption.
+    // Find out whether the message has a caption. If a message was sent with files but no caption, a Parley
+    // export gives the list of file names as its text. So the message has a caption only if its original
+    // text, from before any edits, differs from that list.
     if ((details->earlier_texts.empty() ? row.body : details->earlier_texts.front().body) != names) {
       store_.details.insert_caption(id);
     }

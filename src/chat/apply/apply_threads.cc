@@ -47,8 +47,8 @@ void CommandExecutor::add_to_thread(const MessageRow& first, const Addressees& r
   if (is_first_reply) {
     new_followers = {first.sender};
   } else if (first.is_imported() && store_.threads.find(thread).follower_count == 0) {
-    // An imported thread has no followers. This new reply makes followers of the thread's recorded
-    // participants and of the author of its first message.
+    // An imported thread has no followers. With this new reply, the thread's recorded participants and the
+    // author of its first message become followers.
     new_followers = decode_ids<AccountId>(store_.threads.find(thread).participants);
     new_followers.push_back(first.sender);
   }

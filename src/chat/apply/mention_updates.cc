@@ -109,7 +109,8 @@ class AddresseeChange {
   }
 
   // These two functions return whether the account has its own mention row before and after the change. A
-  // message with @all has only one row, for all members, so that no member counts the message twice.
+  // message with @all has only one row, for all members. A member whom it also mentions by name gets no
+  // second row, because the message would then count twice as an unread mention.
   [[nodiscard]] bool had_mention_row(AccountId account) const {
     return !before_.mentions.all && std::ranges::binary_search(old_individuals_, account);
   }

@@ -1,6 +1,7 @@
 // Functions that read a complete state file that no connection has open, such as a snapshot received from
-// another node. They write nothing and create no auxiliary files. Any thread that may block can call them:
-// inspect_state() reads the whole file, which takes about 4 seconds of CPU time per GB.
+// another node. They write nothing and create no auxiliary files. Any thread can call them, provided that it
+// may block for a long time. For example, inspect_state() reads the whole file, which takes about 4 seconds
+// of CPU time per GB.
 #pragma once
 
 #include <cstdint>

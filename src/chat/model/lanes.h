@@ -25,8 +25,8 @@ inline constexpr Lane kLaneFromHigh = 8;  // The sender is the account with the 
 inline constexpr Lane kRoomLane = 16;
 inline constexpr Lane kThreadLane = 32;
 // From state format 6 on, this bit marks a direct message that belongs only in a thread. It is combined with
-// the four bits above. The lanes with this bit are the highest, so that one index seek shows whether a
-// conversation uses any of them.
+// the four bits from kLaneRead to kLaneFromHigh. The lanes with this bit are the highest, so that one index
+// seek shows whether a conversation uses any of them.
 inline constexpr Lane kLaneThreadOnly = 64;
 
 // Selects which of a conversation's thread-only replies a list includes.

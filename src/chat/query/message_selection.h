@@ -15,18 +15,18 @@ namespace parley::chat {
 
 class MessageSelection {
  public:
-  // Returns the selection of the messages that `query` asks for, as `caller` sees them. Fails if the other
-  // account or the thread does not exist, or if the caller may not read the conversation.
+  // Returns the selection of the messages that `query` asks for, as `caller` sees them. Fails if `query`
+  // names an account or a thread that does not exist, or if the caller may not read the conversation.
   [[nodiscard]] static base::Result<MessageSelection> of(Store& store, AccountId caller,
                                                          const MessageQuery& query);
 
-  // Returns the selected messages that follow `from` in the requested order. Only the first `limit` messages
-  // of the result are reliable: the result may end there even if more messages are selected.
+  // Returns the selected messages that follow `from` in the requested order. The result may end after `limit`
+  // messages even if more messages are selected, so the caller must not rely on getting more.
   [[nodiscard]] LaneMerge merge(bool newest_first, MessageId from, std::size_t limit) const;
   // Returns the last selected message that was sent before `unix_ms`, or none. The binary search assumes that
   // send times rise with ids. If a leader's clock was set back, the send times can reach `unix_ms`, fall
-  // below it, and reach it again. The search may then return the last message before either of those two
-  // points.
+  // below it, and reach it again. The search may then return the message just before the first time that they
+  // reach `unix_ms`, or the message just before the second time.
   [[nodiscard]] MessageId last_sent_before(std::int64_t unix_ms) const;
   // Returns the newest kMaxJoinsPerPage join notices strictly between the two positions, except those in a
   // hidden past. The result is empty unless the selection is a room's history.

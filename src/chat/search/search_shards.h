@@ -7,8 +7,9 @@
 // messages back from the shard, and writes them and the replacements to a new shard. It then drops the old
 // shard and its table of changes. The cost of a purge thus depends on the size of a shard, not of the index.
 //
-// An ordinary FTS5 table can delete rows, but leaves the deleted words in the file. FTS5's secure-delete
-// option removes them, but needs SQLite 3.42.
+// An ordinary FTS5 table would need purges too. Such a table can delete rows, but leaves the deleted words
+// in the file. FTS5's secure-delete option removes them, but needs SQLite 3.42, and Parley also runs with
+// SQLite 3.40.
 //
 // Each shard except the last gets a TermFilter of its words and tags when it is full or has been purged, so
 // that a search can skip the shard without an FTS5 query. Adding any terms to the shard invalidates the
@@ -50,10 +51,11 @@ class SearchShards {
   // Adds a message to the index. Its id must be higher than all ids in the index.
   void append(const SearchEntry& entry);
   // Replaces the index's entry that has the same id. Until the next purge, the message also matches its old
-  // terms. Returns false if nothing was written. An unchanged entry never makes a clean shard dirty.
+  // terms. Returns false if nothing was written. For example, if the entry is unchanged and its shard is not
+  // dirty, nothing is written and the shard does not become dirty.
   bool replace(const SearchEntry& entry);
-  // Marks the message for removal by the next purge. A clean shard stays clean if it does not contain the
-  // message.
+  // Marks the message for removal by the next purge. The shard that covers `id` becomes dirty only if it
+  // contains the message.
   void erase(MessageId id);
   [[nodiscard]] bool has_term(MessageId id, const std::string& term);
   // Returns the ids of up to `max_count` indexed messages that are older than `below`, newest first.

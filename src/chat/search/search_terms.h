@@ -40,8 +40,9 @@ struct FtsQuery {
   // which occur in many messages. If `fast_part` alone matches few messages, the search skips this part and
   // relies on TextMatcher to check their text.
   std::string slow_part;
-  // A matching message has at least one term of each of these groups. The groups cover the query's whole
-  // words and tags, but not its prefixes and word-pair hashes, which a TermFilter does not hold.
+  // A matching message has at least one term of each of these groups. The search skips a shard whose
+  // TermFilter rules out all terms of a group. The groups hold the query's tags and complete words. They
+  // leave out its prefixes and word-pair hashes, because a TermFilter does not hold those.
   std::vector<std::vector<TermHash>> required_terms;
 };
 

@@ -1,7 +1,8 @@
 // EventEncoder encodes the messages of response streams as HTTP chunks. It runs on the thread that feeds the
-// stream, which for chat events is not the network thread. The feeding thread passes one event to all its
-// watchers before the next event, so a small cache usually lets the watchers share one encoded copy of a
-// message. Thread-safe.
+// stream, which for chat events is not the network thread. The encoder caches the last few encoded messages,
+// so that streams which send the same message can share one copy. A small cache is usually enough, because
+// the feeding thread passes an event to all watchers of that event before it starts on the next event.
+// Thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -26,8 +26,8 @@ namespace parley::gateway {
 // Decodes the value of a grpc-message trailer.
 [[nodiscard]] std::string percent_decoded(std::string_view text);
 
-// Parses a grpc-timeout value such as "250m": at most eight digits and a unit. Returns nullopt if the text is
-// malformed.
+// Parses a grpc-timeout value such as "250m" (250 milliseconds): at most eight digits and a unit. Returns
+// nullopt if the text is malformed.
 [[nodiscard]] std::optional<std::chrono::nanoseconds> parse_grpc_timeout(std::string_view text);
 
 }  // namespace parley::gateway

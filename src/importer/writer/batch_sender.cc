@@ -67,7 +67,8 @@ Status BatchSender::await_first_attempt(Batch& batch) {
 
 // Proposes the batch's remaining commands until all are stored. Call this only once all earlier batches are
 // stored. A refusal of the first command then cannot be due to a missing earlier message, so it is an error.
-// A message that is refused for exceeding the limit on pins is proposed again without its pin.
+// The exception is a message that is refused for exceeding the limit on pins. That message is proposed again
+// without its pin.
 Status BatchSender::retry_until_stored(Batch& batch) {
   while (!batch.commands.empty()) {
     const auto results = context_.destination.propose(batch.commands);

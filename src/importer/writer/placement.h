@@ -49,11 +49,12 @@ class Placement {
   [[nodiscard]] bool is_direct() const { return !participants_.empty() && participants_.size() <= 2; }
 
  private:
-  // Locks the last part again. Returns false if that part cannot take the new messages, for example because
-  // it has a message that was not imported, or one that is newer than `first_new`.
+  // Locks the last existing part, to append the new messages to it. Returns false if that part cannot take
+  // them, for example because it has a message that did not come from an import, or a message that is newer
+  // than `first_new`.
   [[nodiscard]] Result<bool> continue_last_part(const Message& first_new);
-  // Creates and locks the conversation, as opposed to an archive. Reuses an existing conversation with the
-  // same name or accounts if can_be_taken_over() allows that, and returns false if it does not.
+  // Creates and locks the conversation itself, as opposed to an archive. If a conversation with the same name
+  // or accounts already exists, reuses it instead. Returns false if can_be_taken_over() forbids that reuse.
   [[nodiscard]] Result<bool> create_conversation();
   // Runs `command`, and appends the locked part to parts(). Returns false if the destination refuses the
   // command with Verdict::import_conflict.

@@ -17,8 +17,9 @@ namespace parley::lab {
 struct ServerSettings {
   ServerId self;
   ServerList servers;  // Includes `self`.
-  // If set, this server joins the cluster of the running server at this address. The other servers are then
-  // taken from that cluster, or from the data folder after a restart, and not from `servers`.
+  // If set, this server joins the cluster of the running server at this address. The list of the other
+  // servers then does not come from `servers`. This server fetches the list from that cluster, or reads it
+  // from the data folder after a restart.
   std::optional<base::Address> join;
   base::Address listen;  // The address to listen on. Its host must be an IP address, not a name.
   std::filesystem::path data_folder;

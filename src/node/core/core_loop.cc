@@ -105,8 +105,9 @@ void CoreLoop::run_iteration(std::deque<CoreEvent> events, SteadyTime now) {
   log_.on_applied(base::Position(progress_.applied.load(std::memory_order_acquire)));
   log_.set_more_proposals_expected(!write_batcher_.is_empty());
   process_log_output();
-  // The status must show a change of membership before any later entry is applied, because an upload reads
-  // the status to find out whether the voters have changed (rule 20).
+  // The status must show a change of membership before any later entry is applied. After the entry that marks
+  // a chunk as stored, an upload reads the status to find out whether the voters have changed (rule 20). With
+  // an outdated status, the upload could succeed although only a minority of the new voters has the chunk.
   status_reporter_.publish_if_configuration_changed(now_);
   maybe_finish_bootstrap();
   apply_batcher_.maybe_submit(log_status_, now_);
@@ -187,7 +188,7 @@ void CoreLoop::on_message(const raft::Member& from, PeerMessage& message) {
   if (auto* raft_message = std::get_if<RaftMessage>(&message)) {
     if (!raft::is_member(peers_.members(), from)) {
       // The peer may have been removed from the cluster, and may still be using a connection from before its
-      // removal.
+      // removal. The membership manager informs such peers of their removal.
       membership_manager_.on_non_member(from, now_);
     }
     on_raft(from, *raft_message);
@@ -348,7 +349,8 @@ void CoreLoop::handle(SnapshotFinalized& finalized) {
     return;
   }
   // Discard the committed entries that were still waiting to be applied, because the snapshot already
-  // includes their effects. They therefore yield no results here, and their writes must be retried.
+  // includes their effects. This node therefore computes no results for them. The writes that wait for those
+  // results must be retried, and each retry gets its write's stored result.
   ReturnedWrites covered = apply_batcher_.discard_entries();
   handle(covered);
 }
@@ -441,9 +443,9 @@ void CoreLoop::update_space_levels() {
       self_.id, disk_quota_.own_level() < SpaceLevel::critical && !health_.apply.needs_snapshot);
 }
 
-// Passes the majority's space level to the WriteForwarder, which decides from it which writes to refuse. This
-// is called before each batch of writes too, so that the refusals begin as soon as the node's status reports
-// full disks.
+// Passes the space level that a majority of the voters reaches to the WriteForwarder. That level determines
+// which writes the WriteForwarder refuses. This function is also called before each batch of writes, so that
+// the refusals begin as soon as the node's status shows that disks are full.
 void CoreLoop::update_write_space_level() {
   std::string reason = disk_quota_.rejection_message(log_.core());
   const SpaceLevel level = reason.empty() ? SpaceLevel::ample : disk_quota_.majority_level(log_.core());

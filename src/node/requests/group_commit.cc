@@ -9,13 +9,13 @@ namespace {
 constexpr std::size_t kMaxWaitingWrites = 1024;
 // With fewer concurrent writers than this, a batch does not wait for further writes.
 constexpr std::size_t kMinWritersToEstimate = 8;
-// No more than this many writers count towards a batch's target size, because larger batches would save
-// little more. To estimate the number of writers, the leader occasionally lets a batch wait for this many
-// writes, and counts how many arrive.
+// No more than this many writers count towards a batch's target size, because even larger batches would
+// hardly lower the cost per write. To estimate the number of writers, the leader occasionally lets a batch
+// wait for this many writes, and counts how many arrive.
 constexpr std::size_t kWriterEstimateCap = 128;
 constexpr std::chrono::milliseconds kEstimateLifetime{1000};
-// An estimate of the number of writers that is sharply lower than the previous one expires sooner, because it
-// may have been taken during a brief stall.
+// If a new estimate is sharply lower than the previous estimate, it may have been made during a brief stall.
+// The new estimate then gets this shorter lifetime.
 constexpr std::chrono::milliseconds kLoweredEstimateLifetime{50};
 
 // Returns how many writes a batch should wait for, given the number of concurrent writers. The aim is that

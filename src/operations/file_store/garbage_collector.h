@@ -4,9 +4,10 @@
 //
 // A move of the files back to the nodes ends with the phase `emptying`. The nodes then have all chunks, so
 // even the objects of existing files count as unused. Each object's name contains a log position. In this
-// phase, an object may be deleted as soon as the state has applied the log up to that position.
+// phase, an object may be deleted as soon as this node has applied the log up to that position. A later move
+// to the store never relies on such an object.
 //
-// The deletion waits in two cases:
+// In any phase, the deletion waits in two cases:
 // - A member may be making a backup, which could still need the objects.
 // - A copy of this cluster may be using the same folder in the store. ForkGuard must first rule this out.
 //

@@ -41,9 +41,9 @@ bool check_term(CoreState& state, const Message& message, const Body& body) {
     return true;  // A pre-vote request never raises the term, and is handled whatever its term is.
   } else if (message.term > state.term()) {
     if constexpr (is_one_of<Body, PreVoteResponse>) {
-      // Drop a granted pre-vote from a voter in a newer term. A voter grants a pre-vote only for a term above
-      // its own. This node asks only for its own term plus one, so the grant cannot answer its current
-      // request.
+      // Drop a granted pre-vote from a voter in a newer term. Such a grant cannot answer this node's current
+      // request. For example, in term 5 this node requests pre-votes for term 6. A voter grants a pre-vote
+      // only for a term above its own, so a voter in term 6 or later would refuse that request.
       if (body.granted) return false;
     }
     if constexpr (is_one_of<Body, VoteRequest>) {
@@ -54,7 +54,7 @@ bool check_term(CoreState& state, const Message& message, const Body& body) {
     return true;
   } else if (message.term < state.term()) {
     // A voter that grants a pre-vote may itself be in an older term than this node. Its grant still counts,
-    // because the response names the term that it is for.
+    // because the grant is for the term in `body.next_term`, and not for the voter's own term.
     if constexpr (is_one_of<Body, PreVoteResponse>) return body.granted;
     // Inform a stale leader of the newer term, which makes it step down. Otherwise this node would ignore
     // that leader forever. The response is held back until the newer term is stored, so a node whose disk
@@ -77,8 +77,8 @@ void step_message(CoreState& state, const Message& message) {
       message.body);
 }
 
-// Moves the messages that were waiting for a disk write to the output, once that write is stored. A message
-// to this node itself, which is a candidate's own vote, is processed directly.
+// Some messages are held back until a disk write is stored. Once it is, this function moves them to the
+// output. A message to this node itself, which is a candidate's own vote, is processed directly.
 void release_held_messages(CoreState& state) {
   for (Message& message : state.durability.release()) {
     if (message.to == state.self()) {

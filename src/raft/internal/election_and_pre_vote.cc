@@ -86,9 +86,9 @@ void become_follower(CoreState& state, Term term, std::optional<Member> leader) 
 }
 
 // A voter may still campaign while the configuration that removes it is uncommitted (Raft thesis 4.2.2),
-// because it may be the only node that can win. Candidates that lack the new configuration may still need the
-// removed voter's vote. The removed voter refuses them, because their logs are shorter than its own. When the
-// removed voter campaigns, it does not count its own vote.
+// because it may be the only node that can win. That happens if the other candidates lack the new
+// configuration, and so still need the removed voter's vote. They cannot get that vote, because their logs
+// are shorter than the removed voter's log. When the removed voter campaigns, it does not count its own vote.
 bool may_lead(const CoreState& state) {
   return state.campaign_allowed && state.is_bootstrapped() &&
          state.membership.may_vote(state.self(), state.commit);

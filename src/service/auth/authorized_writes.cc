@@ -12,8 +12,9 @@
 namespace parley::service {
 namespace {
 
-// Looks up a session that the local state does not contain. Only after a read barrier is it certain that the
-// session has ended, and is not just newer than the local state (rule 5).
+// Handles a session that was not found in the local state. The session may have ended, or it may just be
+// newer than the local state. To find out which, waits for a read barrier and looks the session up again
+// (rule 5).
 void authenticate_writer_after_barrier(const CallBasePtr& call, const chat::SessionHash& session,
                                        WriterCallbacks callbacks) {
   call->service().barrier_reads->read(

@@ -66,9 +66,9 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
     // that format, or all members report that they support it. Otherwise the field `mentions` stays absent.
     //
     // The service caches the state's format. After a restart, the cached format is 1 until a read updates it.
-    // So call require_format() first, which makes such a read if the cached format is below the required one.
-    // Require only format 2 (`teams`), which room messages and edits need anyway. Requiring format 5 would
-    // reject valid calls in an older cluster.
+    // An outdated value could make format 5 seem unusable. So call require_format() first, which makes such a
+    // read if the cached format is below the required one. Require only format 2 (`teams`), which room
+    // messages and edits need anyway. Requiring format 5 would reject valid calls in an older cluster.
     require_format(call_, chat::StateFormat::teams, [self = shared_from_this(), permit] {
       is_format_usable(*self->call_, chat::StateFormat::fifth) ? self->parse_later(permit) : self->propose_();
     });

@@ -21,8 +21,9 @@ class OldCopyRestorer {
   // Copies the node's folder now, and schedules a restore of that copy. Cancels any restore that is still
   // scheduled. Returns false if the node is down or has an empty log, or while needs_quiet_period() is true.
   bool begin(SimulatedNode& node);
-  // Returns true while the nemesis must not inject other faults. A node saves the durable positions of its
-  // peers only after a delay, so a crash in this period could erase the evidence of the rollback.
+  // Returns true while the nemesis must not inject other faults. Nodes detect the restored copy from the
+  // durable positions that they have recorded for their peers. A node saves those positions only after a
+  // delay, so a crash in this period could erase that evidence.
   [[nodiscard]] bool needs_quiet_period() const { return cluster_.scheduler.now() < quiet_until_; }
   // Reports that another fault may crash a node at any time before `until`. No restore begins before then.
   void expect_crash(Time until) { crash_possible_until_ = std::max(crash_possible_until_, until); }

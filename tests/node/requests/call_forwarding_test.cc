@@ -185,8 +185,9 @@ TEST_F(CallForwarderTest, ResendsWriteAfterLostReplyAndKeepsOutcomeUnknown) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-// A refusal with a log position is the state machine's verdict on the committed write. It therefore holds for
-// all attempts, including an earlier one whose reply was lost.
+// A refusal with a log position is the state machine's verdict on the committed write. All attempts of a
+// write have the same request id, and so get the same verdict. The refusal therefore holds for all attempts,
+// including an earlier one whose reply was lost.
 TEST_F(CallForwarderTest, RefusalWithPositionIsFinalDespiteLostAttempt) {
   follow(member(2), 5);
   const auto answer = submit(write_call());
@@ -293,8 +294,9 @@ TEST_F(CallForwarderTest, WaitsForLinkToLeader) {
 
 // The forwarder receives a call that this node could not answer. If this node is the leader, there are two
 // cases:
-// - It cannot apply entries. It is then about to hand over, so the call waits for the next leader.
-// - It can apply entries. It then stays the leader and has no node to forward the call to, so the call fails.
+// - If the node cannot apply entries, it is about to hand over. The call waits for the next leader.
+// - If the node can apply entries, it stays the leader and has no node to forward the call to. The call
+//   fails.
 TEST_F(CallForwarderTest, LeaderHoldsCallOnlyWhileItIsHandingOver) {
   forwarder_.set_may_serve(false);
   lead(5);
