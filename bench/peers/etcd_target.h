@@ -1,5 +1,5 @@
-// The Target for etcd. A write is a Put to the client's own key, and a read is a Range over the client's own
-// keys.
+// The Target for etcd. Each client has its own set of keys. A write is a Put to one of those keys, and a read
+// is a Range over all of them.
 #pragma once
 
 #include "peers/target.h"

@@ -17,9 +17,9 @@ class Replicator {
   void put(const Blob& blob, Time deadline, PutDone done);
   void on_put_result(base::NodeId from, CorrelationId correlation_id, PutResult put_result);
   // Handles the response to a probe. When a PutRequest stays unanswered for a while, the replicator sends a
-  // small probe on the same connection. The peer ignores the probe while it is writing the blob. So if the
-  // probe is answered first, the PutRequest or its response was lost, and the next step() sends the blob
-  // again.
+  // small probe on the same connection. The peer ignores the probe while it is writing the blob. Once the
+  // blob is written, the peer answers the PutRequest. So if the probe gets a response while the PutRequest
+  // still has none, the PutRequest or its response was lost. The next step() then sends the blob again.
   void on_probe_response(base::NodeId from, CorrelationId correlation_id) {
     in_flight_[from].erase(correlation_id);
   }

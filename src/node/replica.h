@@ -41,7 +41,8 @@ class Replica : public ChatNode {
 
   // Shuts down cleanly: tries to hand over leadership, ends pending requests with a result or an error, seals
   // the log, and commits the state. This normally takes well under two seconds. Pending requests that were
-  // made through blobs() are an exception: their callbacks may never be called (see BlobThread::stop()).
+  // made through blobs() may get neither a result nor an error: their callbacks may never be called (see
+  // BlobThread::stop()).
   virtual void stop() = 0;
   // Stops as if the process had crashed, without a handover, a final seal of the log or a final commit of the
   // state. Unlike in a crash, pending requests still receive an error.

@@ -32,8 +32,8 @@ std::optional<FolderOwner> other_owner_of(const std::string& folder) {
 void create_files_as_owner_of(const std::string& data_folder) {
   const auto owner = other_owner_of(data_folder);
   struct stat log{};
-  // Change nothing if the `log` folder belongs to root. The node then normally runs as root, as it may in a
-  // container, so new files should belong to root too.
+  // Change nothing if the `log` folder belongs to root. Such a folder shows that the node normally runs as
+  // root, for example in a container, so new files should belong to root too.
   if (!owner || (::stat((data_folder + "/log").c_str(), &log) == 0 && log.st_uid == 0)) {
     return;
   }

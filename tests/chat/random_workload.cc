@@ -9,8 +9,8 @@ namespace parley::chat::testing {
 namespace {
 
 constexpr std::uint64_t kUsers = 6;
-// Before this position, the workload uses only accounts and direct messages. The first command for a room
-// therefore upgrades the format of a state that already has data.
+// Before this position, the workload uses only accounts and direct messages. Rooms need a newer state format
+// than those do. The first command for a room therefore upgrades the format of a state that already has data.
 constexpr Position kFirstTeamPosition{20};
 
 }  // namespace

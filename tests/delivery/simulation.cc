@@ -321,8 +321,8 @@ class DeliverySimulation {
 
   static bool is_online(chat::AccountId account) { return account.value() == 1; }
 
-  // A save is applied at once, or is reported as failed. A failed save may still be applied later, even after
-  // newer saves.
+  // Saves the delivery positions in the simulated cluster record. The save either takes effect at once, or is
+  // reported to the dispatcher as failed. A failed save may still take effect later, even after newer saves.
   void save(SimulatedLeader& leader, Positions positions) {
     if (bug_ == PlantedBug::saves_head_for_everyone) {
       positions.lagging.clear();

@@ -34,9 +34,9 @@ struct SimulationResult {
 };
 
 [[nodiscard]] SimulationResult simulate_delivery(std::uint64_t seed, PlantedBug bug = PlantedBug::none);
-// Like simulate_delivery(), but with a *crowd*: subscriptions at one origin that outnumber the limit on
-// attempts in flight, and all begin to hang at once. The run has no failovers, because the healthy receivers'
-// delays can be checked only without them.
+// Like simulate_delivery(), but with a *crowd*: many subscriptions at one origin, which all begin to hang at
+// once. The crowd is larger than the limit on attempts in flight. The run has no failovers, because the
+// simulator can check the delays of healthy receivers only in a run without failovers.
 [[nodiscard]] SimulationResult simulate_hanging_crowd(std::uint64_t seed, PlantedBug bug = PlantedBug::none);
 
 }  // namespace parley::delivery::testing

@@ -44,9 +44,9 @@ namespace parley::base {
   return starts_with_web_scheme(text) || starts_with_ignoring_case(text, "mailto:");
 }
 
-// Whether a URL that reaches up to `text[at]` also includes that byte. The characters that end a URL are
-// mainly spaces, control characters, double quotation marks, angle brackets, and CJK and Arabic punctuation.
-// A "|" also ends a URL, because it may be the end of a table cell.
+// Whether a URL continues with the byte `text[at]`, given that the previous byte belongs to the URL. The
+// characters that end a URL are mainly spaces, control characters, double quotation marks, angle brackets,
+// and CJK and Arabic punctuation. A "|" also ends a URL, because it may be the end of a table cell.
 [[nodiscard]] inline bool continues_url(std::string_view text, std::size_t at) {
   static constexpr auto kEndingRanges = std::to_array<std::pair<char32_t, char32_t>>({
       {0x01, 0x20},     {'"', '"'},       {'<', '<'},       {'>', '>'},       {'`', '`'},

@@ -138,11 +138,11 @@ struct SetRecoveryCodes {
 // Exchanges a login ticket for a session. A ticket from ApproveDeviceLogin needs no second factor.
 //
 // The service has already verified an authenticator app's code or a passkey's signature. The state machine
-// checks a recovery code itself, and refuses a code of either kind that was used before. It also refuses a
-// passkey whose signature count has not risen, unless the stored count is 0.
+// checks a recovery code itself, and refuses a recovery code or an app's code that was used before. The state
+// machine also refuses a passkey whose signature count has not risen, unless the stored count is 0.
 //
-// The service also proposes this command for a wrong code from an app, with neither a factor nor a recovery
-// hash, so that the failure is counted before the caller learns the result.
+// The service also proposes this command if an app's code was wrong, so that the failure is counted before
+// the caller learns the result. In that case neither `factor` nor `recovery_hash` is set.
 struct CompleteLogin {
   static constexpr std::uint32_t kNumber = 73;
   static constexpr StateFormat kSinceFormat = StateFormat::ninth;

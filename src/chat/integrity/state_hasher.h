@@ -34,17 +34,19 @@ class StateHasher {
   ~StateHasher();
 
   // Starts over from the hash that was stored with the last commit. Call it after opening the state and after
-  // a rollback. If a release without this hash version made that commit, the hash is unknown until a rehash
-  // completes.
+  // a rollback. If that commit was made by a release that computes no state hash, or another version of it
+  // (kStateHashVersion), the hash is unknown until a rehash completes.
   void reset(const StateRow& row, const StoredHash& stored);
-  // Returns the state hash, or nullopt if it is unknown. The running sum leaves out the single row of the
-  // `state` table, so the caller passes that row as `row`, and its hash is added here.
+  // Returns the state hash, or nullopt if it is unknown. This class keeps a *running sum* of the rows'
+  // hashes, which it updates at each change. That sum leaves out the single row of the `state` table. The
+  // caller therefore passes that row as `row`, and this method adds the row's hash.
   [[nodiscard]] std::optional<StateHash> state_hash(const StateRow& row) const;
   // Continues the rehash, which recomputes the state hash from all rows, for at most `max_rows` rows. If the
   // state hash was unknown, the result of a completed rehash becomes the state hash.
   [[nodiscard]] RehashStatus rehash(int max_rows);
-  // Requests a rehash of the state as of `row.applied`. Once the next rehash completes,
-  // take_rehash_results() returns the running and the rehashed hash at that position.
+  // Requests a rehash of the state as of `row.applied`. Once the next rehash completes, take_rehash_results()
+  // returns two hashes for that position: the hash from the running sum, and the hash that was recomputed
+  // from the rows.
   void request_rehash(const StateRow& row);
   [[nodiscard]] bool wants_rehash() const { return !is_known_ || !requests_.empty(); }
   [[nodiscard]] std::vector<RecomputedHash> take_rehash_results() { return std::exchange(results_, {}); }

@@ -56,7 +56,8 @@ bool forms_own_letter(CodePoint letter, CodePoint accent) {
 }
 
 // Converts a decimal digit of any script to ASCII. Unicode encodes the digits of each script as a run from 0
-// to 9. Some runs are adjacent, which is why the distance from the first digit is taken modulo 10.
+// to 9. The loop searches backwards for the start of the run. Some runs are adjacent, so the loop may stop at
+// the zero of an earlier run. The distance from `first` is therefore taken modulo 10.
 CodePoint ascii_digit(CodePoint digit) {
   CodePoint first = digit;
   while (utf8proc_category(first - 1) == UTF8PROC_CATEGORY_ND) {
@@ -66,8 +67,8 @@ CodePoint ascii_digit(CodePoint digit) {
 }
 
 // Whether `c` is a sign such as ™, № or ½, which decomposes into letters or digits that must not join the
-// neighbouring word. Superscript and subscript digits do not count. They should join the word, so that "h2o"
-// finds "H₂O".
+// neighbouring word. Returns false for superscript and subscript digits. Those digits should join the word,
+// so that "h2o" finds "H₂O".
 bool is_abbreviation_sign(CodePoint c) {
   const utf8proc_property_t& property = *utf8proc_get_property(c);
   if (property.category == UTF8PROC_CATEGORY_NO) {
@@ -83,8 +84,9 @@ bool is_abbreviation_sign(CodePoint c) {
 }
 
 // Puts spaces around each zero-width space and each sign that abbreviates several characters, such as ™.
-// Normalization removes the former and expands the latter, which would otherwise join them to the
-// neighbouring words.
+// Normalization later removes zero-width spaces, and expands ™ to the letters "tm". Without the added spaces,
+// the words on both sides of a zero-width space would merge, and "tm" would become part of the neighbouring
+// word.
 std::string with_explicit_boundaries(std::string_view text) {
   std::string spaced;
   for (const CodePoint c : decode_utf8(text)) {
@@ -133,8 +135,9 @@ bool is_word_char(CodePoint c) {
          !is_in_ranges(c, {{0x2b9, 0x2bf}});
 }
 
-// Whether each character of this script is indexed as a word of its own. Thai, Lao, Burmese, Khmer, Japanese
-// and Chinese have no spaces, and Korean attaches particles to its words.
+// Whether `c` belongs to a script in which each character is indexed as a word of its own. In these scripts,
+// spaces do not show where words end: Thai, Lao, Burmese, Khmer, Japanese and Chinese have no spaces, and
+// Korean attaches particles to its words without a space.
 bool is_unspaced_script(CodePoint c) {
   return is_in_ranges(c, {{0xe00, 0xeff},
                           {0x1000, 0x109f},
@@ -188,9 +191,9 @@ bool is_simple_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](unsigned char c) { return c < 0x80 && c != '+' && c != '#'; });
 }
 
-// Splits a text that satisfies is_simple_ascii() into search words. The result is the same as from the
-// general Unicode rules, but this avoids their lookups, which would add about a sixth to the instructions
-// that sending a message executes.
+// Splits a text that satisfies is_simple_ascii() into search words. The general Unicode rules would give the
+// same result, but they need table lookups. With those lookups, sending a message would take about a sixth
+// more CPU instructions.
 std::string simple_ascii_words(std::string_view text) {
   std::string words;
   words.reserve(text.size());

@@ -1,8 +1,9 @@
-// Statements runs SQL literals, caches their prepared statements, and converts result rows to C++ values.
+// The class Statements runs SQL literals, caches their prepared statements, and converts result rows to C++
+// values.
 //
-// Each object serves the tables that one state format added. While the state has an older format, those
-// tables do not exist: queries return no rows and changes do nothing. Private to src/chat. Used only on the
-// thread that uses the connection.
+// Each Statements object operates on the tables that one state format added. While the state has an older
+// format, those tables do not exist. A query then returns no rows, and a statement that would change rows
+// does nothing. Private to src/chat. Used only on the thread that uses the connection.
 #pragma once
 
 #include <boost/pfr/core.hpp>

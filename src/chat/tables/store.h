@@ -208,8 +208,8 @@ struct Store {
   StateRow state_row;
 };
 
-// Returns a time that is acceptable in a new request id: the wall time, or just after the highest forgotten
-// request id if that is later.
+// Every request id contains a time. Returns a time that is acceptable in a new request id: the wall time, or
+// one millisecond after the time in the highest forgotten request id, whichever is later.
 [[nodiscard]] std::int64_t server_time_unix_ms(const StateRow& row);
 
 // Returns the oldest position after which a watch can resume without missing events.

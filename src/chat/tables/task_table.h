@@ -13,8 +13,8 @@ namespace parley::chat {
 // The numbers are stored in the state. Urgent tasks (see kFirstUrgentTask) run before all others. Apart from
 // that, tasks run in the order of these numbers.
 enum class TaskKind : std::uint8_t {
-  // Runs after an account was disabled or enabled, and appoints an owner in those of the account's rooms that
-  // lack an active owner and have a suitable member.
+  // Runs after an account was disabled or enabled, and checks each of the account's rooms. If a room lacks an
+  // active owner, the task appoints one from the room's active members, if possible (see ensure_owner()).
   ensure_owners = 1,
   delete_unsent_files = 2,    // Deletes an account's files that no message or picture uses.
   delete_all_files = 3,       // Deletes all files of an account.
@@ -33,9 +33,10 @@ enum class TaskKind : std::uint8_t {
   erase_preferences = 10,  // Deletes the preferences and saved messages of a deleted account.
   import_all_items = 11,   // Creates the activity items for an unread @all from an older format.
   import_mentions = 12,    // Creates the activity items for unread mentions from before format 5.
-  // A marker, not a real task (from format 6 on): the next Sweep must apply only deferred changes. Applying
-  // them records an event, and a command may record only one. So a Sweep whose other work has already
-  // recorded an event skips the deferred changes, and stores this marker so that they are not starved.
+  // A marker, not a real task (from format 6 on). A command may record only one event, and applying deferred
+  // changes records an event. So if a Sweep's other work has already recorded an event, that Sweep skips the
+  // deferred changes and stores this marker. The marker makes the next Sweep apply only deferred changes, so
+  // that they are not starved.
   reserve_for_deferred_changes = 13,
 
   // The following kinds exist from state format 9 on (chat/apply/erasure).
@@ -77,9 +78,9 @@ class TaskTable {
     const auto task = first();
     return task && task->kind >= kFirstUrgentTask && task->kind <= kLastUrgentTask;
   }
-  // Whether a task is queued for an erasure, a retention pass, or the deletion of a room or of sent files. An
-  // erasure and the renaming of an account both queue `rename_groups`, so the result is also true after a
-  // renaming.
+  // Whether a task is queued for an erasure, a retention pass, the deletion of a room, or the deletion of
+  // files that were sent in messages. The result is also true while a `rename_groups` task is queued for a
+  // renamed account, because an erasure uses the same kind of task.
   [[nodiscard]] bool is_erasing();
   // Whether any task of the account's erasure remains.
   [[nodiscard]] bool has_erasure_of(AccountId account);

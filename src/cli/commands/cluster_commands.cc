@@ -128,9 +128,9 @@ bool is_still_checking_files(const v1::NodeFiles& node, const v1::VerifyNodesRes
 }
 
 // Polls the local node until every running node has checked all its chunks. The loop needs no sleep, because
-// the local node delays each response while a check is unfinished. Fails if the awaited check makes no
-// progress for three times the call's timeout. Returns an empty response if the local node's release cannot
-// verify files.
+// the local node delays each response while a check is unfinished. Fails if the first node that is still
+// checking makes no progress for three times `call.timeout`. Returns an empty response if the local node's
+// release cannot verify files.
 base::Result<v1::VerifyFilesResponse> verify_files(client::AdminClient& admin,
                                                    const client::AdminCallOptions& call,
                                                    const v1::VerifyNodesResponse& states,

@@ -23,8 +23,8 @@ constexpr std::size_t kMaxResponse_bytes = 16'384;
 
 enum class ProbeState : std::uint8_t { pending, failed, running, ready };
 
-// One non-blocking GET /readyz request. It goes to one IP address of a candidate, which is an HTTP address
-// that may serve the web app.
+// One non-blocking GET /readyz request. A *candidate* is a URL that may serve the web app. Its host can have
+// several IP addresses, and each Probe connects to one of them.
 class Probe {
  public:
   Probe(std::size_t candidate_index, const base::WebAddress& candidate, const addrinfo& address)
@@ -86,8 +86,9 @@ class Probe {
   ProbeState state_ = ProbeState::pending;
 };
 
-// Starts a probe for every IP address of every candidate, in the order of the candidates. A node may listen
-// on only one of its host's addresses: `localhost` often resolves to ::1 before 127.0.0.1.
+// Starts a probe for every IP address of every candidate, in the order of the candidates. All addresses are
+// probed because a node might not listen on the first one. For example, `localhost` often resolves to ::1
+// first, while the node listens only on 127.0.0.1.
 std::vector<std::unique_ptr<Probe>> start_probes(const std::vector<base::WebAddress>& candidates) {
   std::vector<std::unique_ptr<Probe>> probes;
   for (std::size_t index = 0; index < candidates.size(); ++index) {

@@ -38,8 +38,9 @@ std::optional<Endpoints> endpoints_of(int accepted) {
 }
 
 // Looks up the inode of the socket at the other end through netlink (sock_diag). Returns zero if that socket
-// is closed but still listed. Returns nullopt if the query fails. The caller then scans /proc, because ENOENT
-// can mean either that the socket is gone or that the kernel lacks the tcp_diag module.
+// is closed but still listed. Returns nullopt if the query fails. A failure does not prove that the socket is
+// gone: the kernel returns the same error, ENOENT, for a missing socket and for a missing tcp_diag module.
+// After a failure, the caller therefore scans /proc.
 std::optional<std::uint32_t> inode_from_netlink(const Endpoints& endpoints) {
   struct {
     nlmsghdr header{};
@@ -75,9 +76,9 @@ std::optional<std::uint32_t> inode_from_netlink(const Endpoints& endpoints) {
   return std::nullopt;
 }
 
-// Finds the socket's inode if inode_from_netlink() cannot. It scans the kernel's list of all sockets, which
-// is slow if there are many. A dual-stack socket is listed in tcp6. Each line has the form "sl local_address
-// rem_address st tx:rx tr:tm retrnsmt uid timeout inode ...".
+// Finds the socket's inode by scanning the kernel's list of all sockets. This is slow if there are many, so
+// it is only the fallback for inode_from_netlink(). A dual-stack socket is listed in tcp6. Each line has the
+// form "sl local_address rem_address st tx:rx tr:tm retrnsmt uid timeout inode ...".
 std::optional<std::string> inode_from_proc(const Endpoints& endpoints) {
   const std::string local_end = fmt::format(":{:04X}", ntohs(endpoints.other.sin_port));
   const std::string remote_end = fmt::format(":{:04X}", ntohs(endpoints.own.sin_port));

@@ -179,9 +179,9 @@ void Workload::run_sender(Speaker speaker, const std::stop_token& stop) {
   }
 }
 
-// Claims the next send slot and sleeps until it is due. Returns false after a stop request. The slots are
-// evenly spaced. Slots that were missed while all threads were waiting for responses are skipped, not sent in
-// a burst.
+// Claims the next *send slot*, which is the time at which one message is to be sent, and sleeps until that
+// time. Returns false after a stop request. The slots are evenly spaced. Slots that passed while all threads
+// were waiting for responses are skipped, so that no burst of messages follows.
 bool Workload::wait_for_send_slot(const std::stop_token& stop) {
   const auto interval = std::chrono::duration_cast<Time::duration>(
       std::chrono::duration<double>(1.0 / std::max(options_.rate_per_s, 0.1)));

@@ -39,8 +39,9 @@ std::unexpected<base::Error> before_any_change(base::Error error) {
 
 base::Result<Summary> run_setup(Request request, Machine machine, const Reporter& reporter) {
   inspect_network(request, machine);
-  // For a join, the plan is made before and after contacting the inviter. That contact uses the join token,
-  // which then works for no other machine. So the first plan looks for problems on this machine beforehand.
+  // For a join, the plan is made twice: before contacting the inviter, and again afterwards. Contacting the
+  // inviter uses up the join token, which then works for no other machine. The first plan finds problems on
+  // this machine while the token is still unused.
   auto plan = make_checked_plan(request, machine);
   std::optional<tls::CertificateAuthority> cluster_ca;
   if (plan && plan->data_step == DataStep::join) {

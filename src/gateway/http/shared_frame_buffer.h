@@ -1,10 +1,11 @@
 // SharedFrameBuffer lets many nghttp2 server sessions build their frames in one buffer. Each session would
 // otherwise keep a buffer of 16 KiB for its whole life, which is more than all its other memory together.
 //
-// nghttp2 has no option for this, so the class supplies the sessions' allocator. The allocator returns the
-// shared buffer for the one allocation of that size that a session makes while it is created. Sharing is safe
-// because nghttp2_session_mem_send() builds a frame and returns all of it in the same call, and never reads
-// those bytes again. The further frames of a long header block get buffers of their own.
+// nghttp2 has no option for this, so the class supplies the sessions' allocator. While a session is being
+// created, it makes exactly one allocation with the size of a frame buffer. For that allocation, the
+// allocator returns the shared buffer. Sharing is safe because nghttp2_session_mem_send() builds a frame and
+// returns all of it in the same call, and never reads those bytes again. The further frames of a long header
+// block get buffers of their own.
 //
 // The caller must copy the result of nghttp2_session_mem_send() before it calls that function for another
 // session, and must not use nghttp2_session_send(), which can leave part of a frame in the buffer. This

@@ -12,16 +12,17 @@
 
 namespace parley::importer {
 
-// If the chat keeps its messages forever, `chat` is empty. A room that does so has no entry in
-// `by_room_name`.
+// The retention periods of the receiving chat and of its rooms. `chat` is empty if the chat keeps its
+// messages forever. A room that keeps its messages forever has no entry in `by_room_name`.
 struct RetentionPeriods {
   std::optional<std::chrono::days> chat;
   std::map<std::string, std::chrono::days> by_room_name;
 };
 
 // Returns an estimate of the number of messages that have already expired. A channel's history goes either
-// into the room with the channel's name, or into an archive, which has the chat's retention period. The
-// importer makes that choice later, so the estimate uses the shorter of the two periods.
+// into the room with the channel's name, or into an archive. In the first case the room's retention period
+// applies, and in the second case the chat's. The importer makes that choice later, so the estimate uses the
+// shorter of the two periods.
 [[nodiscard]] Result<std::uint64_t> count_expired_messages(History& history, const RetentionPeriods& periods,
                                                            std::chrono::system_clock::time_point now);
 

@@ -39,7 +39,8 @@ std::string show_value(const nlohmann::json& value) {
 }
 
 // Returns true if `text`, which must be valid UTF-8, contains a control character. A trace must not contain
-// any, because they could move a terminal's cursor, and XML forbids most of them.
+// any, because its texts are shown in terminals and in SVG diagrams. Control characters could move a
+// terminal's cursor, and SVG, which is XML, forbids most of them.
 bool has_control_character(std::string_view text) {
   unsigned char previous = 0;
   for (const char c : text) {

@@ -54,8 +54,9 @@ class ReaderPool {
   // Opens a connection. Fails if the state is ahead of this node's log, because such a state would wrongly
   // appear recent enough for every read.
   [[nodiscard]] chat::StateResult<std::unique_ptr<chat::Reader>> open_reader() const;
-  // Serves reads from one read snapshot, starting at index `first`. Stops at the snapshot's time limit, or at
-  // the first read that needs newer data. Returns the index of the first read that was not served.
+  // Runs the elements of `reads` in one read snapshot, starting at index `first`. Stops when the read
+  // snapshot has been open for kMaxReadSnapshotAge, or at the first read that needs newer data. Returns the
+  // index of the first read that was not served.
   [[nodiscard]] std::size_t serve_batch(chat::Reader& reader, std::vector<PendingRead>& reads,
                                         std::size_t first);
   [[nodiscard]] bool is_foreign(const chat::Reader& reader) const;

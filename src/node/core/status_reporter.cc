@@ -19,9 +19,9 @@ std::optional<std::uint32_t> elapsed_ms(SteadyTime since, SteadyTime now) {
   return static_cast<std::uint32_t>(std::clamp<std::int64_t>(elapsed, 0, UINT32_MAX));
 }
 
-// Returns true if `member` is a voter and, in a joint configuration, also one of the outgoing voters. A joint
-// configuration still needs a majority of the outgoing voters, so a new voter does not yet help the cluster
-// to tolerate a failure.
+// Returns true if `member` is a voter. In a joint configuration, it must be in both the new set of voters and
+// the old set (`outgoing_voters`). A joint configuration still needs a majority of the old set, so a voter
+// that is only in the new set does not yet help the cluster to tolerate a failure.
 bool is_voter_in_every_quorum(const raft::Configuration& members, const raft::Member& member) {
   return std::ranges::binary_search(members.voters, member) &&
          (members.outgoing_voters.empty() || std::ranges::binary_search(members.outgoing_voters, member));
@@ -164,8 +164,9 @@ NodeStatus StatusReporter::make_status(SteadyTime now) const {
                         : raft_status.leader && sources_.peers.links().contains(raft_status.leader->id);
   status.are_disks_full = sources_.disk_quota.majority_level(sources_.log.core()) >= SpaceLevel::critical;
   status.writable = status.writable && !status.are_disks_full;
-  // A joining node replays old configurations, which may lack a member that runs an older release. So the
-  // value stays 0, which allows no new format, until the configuration lists this node.
+  // A joining node replays old configurations. Such a configuration may lack a current member that runs an
+  // older release, and would then yield a command number that this member does not support. So
+  // `newest_common_command` stays 0, which allows no new format, until the configuration lists this node.
   if (raft::is_member(raft_status.configuration, self_)) {
     status.newest_common_command =
         sources_.formats.newest_common_command(raft_status.configuration, self_, 0);

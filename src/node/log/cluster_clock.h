@@ -46,13 +46,13 @@ class ClusterClock {
   // Returns the cluster time of the last timestamp in the log.
   [[nodiscard]] std::int64_t logged_cluster_time_ms() const { return last_in_log_.cluster_time_ms; }
   // Returns how much cluster time has passed since the last timestamp in the log. A change of leader would
-  // lose this time.
+  // lose this time, because the new leader continues from the last timestamp in the log.
   [[nodiscard]] std::int64_t unlogged_cluster_time_ms(SteadyTime now) const {
     return cluster_time_ms(now) - last_in_log_.cluster_time_ms;
   }
   // On the leader, returns the median of the voters' clocks. On a follower, returns the time that the leader
   // last sent, advanced to `now`, or the follower's own clock if no leader has sent a time yet. A new leader
-  // returns the same time as a follower until another voter has reported its clock.
+  // keeps using the rule for followers until another voter has reported its clock.
   [[nodiscard]] std::int64_t wall_unix_ms(SteadyTime now, bool is_leader) const;
 
  private:

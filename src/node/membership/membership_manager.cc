@@ -24,7 +24,7 @@ constexpr std::chrono::seconds kJoinRequestExpiry{15};
 // still forward them.
 constexpr std::chrono::seconds kRemovedIdQuietPeriod{3};
 // A non-member is forgotten this long after its last Hello or Raft message. The period is long because a
-// connected node sends its Hello only once.
+// non-member, unlike a node that wants to join, does not repeat its Hello while it stays connected.
 constexpr std::chrono::minutes kNonMemberExpiry{10};
 constexpr std::chrono::milliseconds kMembershipResendInterval{500};
 
@@ -98,13 +98,14 @@ bool MembershipManager::is_former_member(const raft::Member& member) const {
   return former_members_.contains(member) || log_.core().log_has_removal_of(member);
 }
 
-// Returns true if the Hello is from a former member and must be ignored, because peers can still forward the
-// Hello of an incarnation that no longer runs.
+// Returns true if the Hello must be ignored. The Hello of a former member is normally ignored, because peers
+// can still forward the Hello of an incarnation that no longer runs.
 //
-// A stale Hello of an incarnation that never was a member passes this check. The leader may then replace the
-// running incarnation with the stale one, which makes the running one a former member. A former member may
-// therefore rejoin if all of these hold:
-// - It sends the Hello itself, which proves that it is running.
+// There is one exception, because a running node can become a former member by mistake. Suppose that a peer
+// forwards a stale Hello from a stopped incarnation that never was a member. That Hello is not ignored, so
+// the leader may add the stopped incarnation in place of the running incarnation with the same node id. To
+// let the running incarnation rejoin, a former member's Hello is accepted if all of these hold:
+// - The former member sends the Hello itself, which proves that it is running.
 // - Its id is still in the configuration.
 // - Its log is empty, so it has no data that could be wrong.
 bool MembershipManager::is_barred(const Hello& hello, HelloSource source) const {
@@ -172,10 +173,12 @@ bool MembershipManager::is_membership_certain() const {
          !status.change_under_way;
 }
 
-// Returns true if a member with this id has recently responded to this leader. A silent member may have lost
-// its disk, and another incarnation of its id may be its replacement. A change of leader can drop the entry
-// that added the replacement. query_non_members() therefore queries the other incarnation only while the
-// member is silent, so that the leader can add the replacement again.
+// Returns true if a member with this id has recently responded to this leader. query_non_members() does not
+// query a non-member that has the same id as such a live member.
+//
+// If the member is silent, it may have lost its disk, and the non-member may be its replacement. The
+// replacement can be missing from the configuration because a change of leader dropped the entry that added
+// it. The non-member is therefore queried in this case, so that the leader can add it again.
 bool MembershipManager::has_live_member(base::NodeId id) const {
   const raft::Status status = log_.core().status();
   return std::ranges::any_of(status.peers, [id](const raft::PeerStatus& peer) {
@@ -243,8 +246,9 @@ MembershipNews MembershipManager::on_removal_message(const raft::Member& from, c
     case RemovalMessage::Kind::commit_report:
     case RemovalMessage::Kind::never_a_member:
       // The leader confirms that the sender was removed only if the leader's own log contains the sender's
-      // last committed entry. If that entry is before the compaction point, it is known to be committed, so
-      // its term is not compared.
+      // last committed entry. The leader then has every entry that the sender knows to be committed. The
+      // check compares the terms of the two logs' entries at that index. It is skipped if the index is before
+      // the leader's compaction point: both entries are then committed, so they must be the same.
       if (!is_membership_certain() || raft::is_member(core.configuration(), from) ||
           (message.commit_index >= core.compaction().index &&
            core.term_at(message.commit_index) != message.term)) {
@@ -327,8 +331,8 @@ void MembershipManager::log_configuration_change() {
                members.learners.empty() ? "" : "; " + describe_role(members.learners, "learner"));
 }
 
-// On the leader, adds each node that asks to join as a learner, which then receives the log or a snapshot.
-// Any other node forwards the requests to the leader.
+// Handles the nodes that ask to join. The leader adds each of them as a learner, which then receives the log
+// or a snapshot. If this node is not the leader, it forwards their requests to the leader.
 void MembershipManager::process_join_requests(SteadyTime now) {
   std::erase_if(joiners_, [&](const auto& item) {
     const TrackedNode& joiner = item.second;
@@ -386,8 +390,8 @@ void MembershipManager::check_own_eligibility() {
 
 // Returns true if every member's release can read the list of removed members in a configuration. Only
 // release 0.1.1 cannot. That release supports neither a log that is compacted beyond entry 1 nor a state
-// format after the first, so either of these proves that no member runs it. Without such proof, every other
-// member must have sent a Hello with the current protocol.
+// format after the first. So if this node has such a log or such a format, no member runs 0.1.1. Otherwise
+// the result is true only if every other member has sent a Hello with the current protocol.
 bool MembershipManager::all_support_removed_list(const raft::Configuration& members) const {
   return log_.core().compaction().index > raft::Index(1) || state_format_ > chat::StateFormat::first ||
          std::ranges::all_of(raft::all_members(members), [this](const raft::Member& member) {
@@ -505,8 +509,9 @@ raft::PolicyResult MembershipManager::consult_policy(const AdminOperation& opera
   if (const auto* transfer = std::get_if<TransferLeadership>(&operation)) {
     return policy_.transfer(core, candidacies_, transfer->to);
   }
-  // The node may already have joined through its own request. try_start() gets here in that case only while a
-  // membership change is still under way. Return the transient error `change_under_way`, so that the
+  // The remaining operation is AddNode. The node to be added may already have joined through its own request.
+  // If that membership change has finished, try_start() does not call this function. So if the node is a
+  // member here, a change is still under way. Return the transient error `change_under_way`, so that the
   // operation waits for that change.
   const raft::Member& added = joiners_.at(std::get<AddNode>(operation).id).hello.self;
   if (raft::is_member(core.configuration(), added)) {

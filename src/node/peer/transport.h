@@ -2,13 +2,14 @@
 // and tests use InMemoryTransport. A transport must outlive the node that uses it.
 //
 // A node dials every peer passed to set_peers() and keeps one outgoing connection to it, called the *link*.
-// The node sends only on its own links, so replies arrive on the peer's link. The first message in each
-// direction of a connection is a Hello, which names the sender's id, incarnation and cluster. All later
-// messages in that direction come from that incarnation. Messages on a link arrive in order and at most once,
-// but any of them may be lost.
+// Apart from Hellos and the reason for rejecting a peer, the node sends messages only on its own links, so
+// replies arrive on the peer's link. The first message in each direction of a connection is a Hello, which
+// names the sender's id, incarnation and cluster. All later messages in that direction come from that
+// incarnation. Messages on a link arrive in order and at most once, but any of them may be lost.
 //
-// A peer can have several addresses. If the node at one address has a different id, or the handler rejects
-// its Hello, the transport tries the next address. A reconnect starts with the address that worked last.
+// A peer can have several addresses. If the node at one address has a different id, or the PeerHandler
+// rejects that node's Hello, the transport tries the next address. A reconnect starts with the address that
+// worked last.
 //
 // An entry in the list for set_peers() can also have addresses but no id. The transport then accepts any node
 // at those addresses, and uses the id from its Hello. There is only one link to each node, even if several
@@ -39,8 +40,8 @@ struct PeerAddresses {
 };
 
 enum class LinkLoss : std::uint8_t {
-  // The connection ended, and one immediate reconnect failed, reached a different process, or was closed
-  // again soon afterwards (rule 10).
+  // The connection ended, and the transport immediately tried once to reconnect (rule 10). That attempt
+  // failed or reached a different process, or the new connection was closed soon afterwards.
   closed,
   timed_out,       // The keepalive timed out.
   closed_locally,  // This node closed the link, because its peers changed or it is shutting down.
@@ -52,11 +53,11 @@ class PeerHandler {
  public:
   virtual ~PeerHandler() = default;
   // Called for each Hello that passes the transport's own checks, such as the ban on new nodes during a CA
-  // rotation. Returning an error rejects the peer: the transport sends the reason if the peer dialled this
-  // node, closes the connection, and logs the reason once.
+  // rotation. Returning an error rejects the peer: the transport closes the connection and logs the reason
+  // once. If the peer dialled this node, the transport sends it the reason before closing.
   [[nodiscard]] virtual std::expected<void, std::string> on_hello(const Hello& hello) = 0;
-  // Called when `peer` rejects this node's Hello, possibly on every connection attempt. `peer` is none if the
-  // node was dialled without an id.
+  // Called when `peer` rejects this node's Hello, possibly on every connection attempt. `peer` is none if
+  // this node dialled an entry of set_peers() that has no id.
   virtual void on_refused(base::NodeId peer, const std::string& reason) = 0;
   // Delivers messages that arrived together, in order. They never include a Hello. `from` is the identity in
   // the connection's Hello. While a large frame is still arriving, this is called with no messages, to show

@@ -2,8 +2,8 @@
 // the apply thread copy the state, and verifies every row of the copy. Thread-safe.
 //
 // A streamed backup (`parley cluster backup`) and a scheduled backup can run side by side, each with its own
-// copy, so a slow upload does not block the operator. They take turns only while the state is being copied
-// (see BackupCopier).
+// copy of the state. A scheduled backup that uploads slowly therefore does not delay the operator's streamed
+// backup. The two backups take turns only while the state is being copied (see BackupCopier).
 #pragma once
 
 #include <functional>
@@ -27,9 +27,9 @@ class BackupMaker {
   BackupMaker(ChatNode& node, BlobRouter& blobs, wal::FileSystem& files, std::string folder,
               std::string sqlite_vfs, BackupCopier::StartCopy copy_state);
 
-  // Streams a backup to the sink from a thread of its own, as fast as the sink accepts it. Only one streamed
-  // backup runs at a time. While the backup waits for its copy of the state, the sink regularly receives an
-  // empty piece, so that it can report that its client has gone away.
+  // Streams a backup to `sink` on a separate thread, as fast as the sink accepts the data. Only one streamed
+  // backup runs at a time. While the thread waits for the copy of the state, it regularly calls the sink's
+  // on_piece() with no data. The result of that call shows whether the client has gone away.
   void start(std::shared_ptr<BackupSink> sink);
   // Copies and verifies the state for a scheduled backup. Replica::open_backup_source() has the details.
   [[nodiscard]] backup::SourceResult open_source(const std::stop_token& stop);

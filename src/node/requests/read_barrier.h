@@ -1,8 +1,8 @@
 // ReadBarrierRequester obtains a read barrier for every linearizable read (ReadIndex, Raft thesis 6.4). Reads
 // that arrive in the same loop iteration share one barrier. A barrier that fails or times out is requested
-// again until the read's deadline, or until there has been no leader for ReadLimits::no_leader_timeout. When
-// there are no reads, this class periodically requests a barrier as a probe, which keeps the reported age of
-// stale reads up to date.
+// again until the read's deadline, or until there has been no leader for ReadLimits::no_leader_timeout. A
+// stale read reports the age of its data, which is counted from the last successful barrier. To keep that age
+// low when there are no linearizable reads, this class periodically requests a barrier anyway, as a *probe*.
 //
 // Passive. Used only on the core thread.
 #pragma once

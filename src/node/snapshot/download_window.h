@@ -27,8 +27,9 @@ class DownloadWindow {
   // of a transfer on both nodes. The sender's queue for a peer must be able to hold this many pieces.
   static constexpr std::size_t kMaxPieces = 128;
 
-  // The receiver learns the snapshot's size from the first piece, so it has requested that piece before it
-  // creates this object. The first piece therefore starts out as in flight.
+  // The receiver learns the snapshot's size from the first piece, so it creates this object only when that
+  // piece arrives. The new object counts the first piece as in flight, so that the receiver can pass it to
+  // on_piece() like any other piece.
   explicit DownloadWindow(std::uint64_t size_bytes);
 
   // Returns the offset of the piece to request now, or nullopt if no request may be sent.

@@ -29,8 +29,9 @@ void SnapshotInstaller::tick(bool is_bootstrapped, bool may_compact, bool can_le
   // Request a snapshot from the leader if the state is unusable. This is necessary even if the log has never
   // been compacted, because replaying the log can rebuild a missing state but cannot replace an existing one.
   //
-  // Only a compaction point can record the name of the new state file. Installing the snapshot must therefore
-  // compact an uncompacted log up to entry 1, so the request waits until that entry has been applied.
+  // Only a compaction point can record the name of the new state file. A log that has never been compacted
+  // has no compaction point, so installing the snapshot creates one at entry 1. Only applied entries may be
+  // compacted. With such a log, the request therefore waits until entry 1 has been applied.
   const bool is_uncompacted = log_.core().compaction().index.is_none();
   const bool may_request =
       can_leader_send &&
@@ -54,8 +55,8 @@ void SnapshotInstaller::delete_leftover_files(SteadyTime now) {
   }
 }
 
-// Deletes or quarantines the replaced state file. Readers that have it open can finish, and reopen the new
-// file soon afterwards.
+// Deletes or quarantines the replaced state file. Readers that still have that file open can finish their
+// queries. They switch to the new file soon afterwards.
 void SnapshotInstaller::retire_replaced_file() {
   const std::string file = replaced_file_.empty() ? std::string(kInitialStateFile) : replaced_file_;
   clean_up(quarantines_replaced_ ? SnapshotJob(QuarantineStateFile{file}) : DeleteStateFile{file});
@@ -75,18 +76,19 @@ bool SnapshotInstaller::install_snapshot(const SnapshotFinalized& finalized) {
   raft::CompactionPoint point = finalized.job.point;
   last_received_index_ = point.index;
   point.state_file = finalized.job.file;
-  // Installing a snapshot compacts the log. While a member may still run a release without compaction, a log
+  // Installing a snapshot compacts the log. Until all members are upgraded, the operator may still downgrade
+  // this node to a release that cannot read a compacted log (see CoreLoop::may_compact()). Meanwhile, a log
   // that has never been compacted must stay uncompacted, and gets its missing entries by normal replication.
-  // The exception is a snapshot that the Raft core requested, because the leader has already compacted the
-  // missing entries.
+  // The exception is a snapshot that the Raft core requested. In that case the leader has already compacted
+  // the missing entries, so replication cannot supply them.
   const bool must_stay_uncompacted = !may_compact_ && !std::exchange(is_requested_by_raft_, false) &&
                                      log_.core().compaction().index.is_none();
   if (!pending_switch_ && !must_stay_uncompacted && log_.install_snapshot(point)) {
     begin_switch(point.state_file, point.index);
     return true;
   }
-  // The Raft core did not install the snapshot in place of its log. The snapshot can still replace an
-  // unusable state, provided that the log has all entries after it.
+  // The snapshot was not installed in place of this node's log. It can still replace an unusable state,
+  // provided that compaction has removed no entry after the snapshot's position.
   if (apply_health_.needs_snapshot && !pending_switch_ && point.index >= log_.core().compaction().index) {
     replacement_ = std::move(point);
     try_install_replacement();

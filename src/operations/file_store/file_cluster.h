@@ -1,6 +1,6 @@
 // FileCluster is what the file store's algorithms need from their cluster: the state, the other members, and
-// the blobs on the nodes' disks. They depend only on this interface and on an ObjectStore, so a test can run
-// them in a simulation. Thread-safe. The methods block.
+// the blobs on the nodes' disks. The algorithms depend only on this interface and on an ObjectStore, so a
+// test can run them in a simulation. Thread-safe. The methods block.
 #pragma once
 
 #include <chrono>
@@ -35,7 +35,7 @@ class FileCluster {
 
   [[nodiscard]] virtual base::Result<node::FileStorageView> read_view(node::ReadMode mode) = 0;
   // Reads the chunks of one or more buckets from the state, starting at `first_bucket`, with a linearizable
-  // read.
+  // read. A bucket here is not an S3 bucket, but the set of chunks whose hashes begin with the same byte.
   [[nodiscard]] virtual base::Result<node::ChunkRange> read_range(unsigned first_bucket) = 0;
   // Returns the id of a file that contains the chunk, or none.
   [[nodiscard]] virtual chat::FileId file_with_chunk(const base::BlobHash& hash) = 0;

@@ -1,6 +1,6 @@
 // StoreCheck finds the chunks that neither the file store nor a node has, for `parley cluster verify`. It
-// compares the names and sizes of the objects with the state. It does not download the objects, because
-// providers charge for that. Not thread-safe. The methods block.
+// compares the names and sizes of the file store's objects with the state. It does not download the objects,
+// because S3 services charge for downloads. Not thread-safe. The methods block.
 #pragma once
 
 #include "operations/file_store/chunk_store.h"

@@ -59,8 +59,9 @@ std::shared_ptr<SessionLookup> make_session_lookup(const chat::SessionHash& sess
 // through BarrierReads, which has its own limit.
 void start_session_lookup(Service::State& service, const std::shared_ptr<SessionLookup>& lookup, bool stale,
                           const std::shared_ptr<ReadThrottle::Permit>& permit) {
-  // Capturing `service` by reference is safe. The lookup's two callbacks own the call or stream, which keeps
-  // the service's state alive.
+  // Capturing `service` by reference is safe. The lambda holds `lookup`, whose callbacks `query` and
+  // `on_error` own the API call or stream that is being served. That call or stream keeps the service's state
+  // alive.
   auto on_read = [&service, lookup, stale, permit](base::Result<chat::Reader*> reader,
                                                    const node::AsOf& as_of) {
     const bool has_reader = reader.has_value();

@@ -6,8 +6,9 @@
 
 namespace parley::service {
 
-// Throughout this file, jobs are destroyed only while the mutex is not held, because destroying a job can end
-// a call and run the client's callback.
+// Throughout this file, jobs are destroyed only while the mutex is not held. Destroying a job can end an API
+// call, which runs the callback that delivers the call's result. Under the mutex, that callback would
+// deadlock if it used this queue.
 
 void SessionJobQueue::Permit::continue_with(Job job) {
   const std::scoped_lock lock(queue_->mutex_);

@@ -77,8 +77,8 @@ base::Result<void> check_sso_request(const CallBase& call, chat::Reader& reader,
   return check_field(is_url, "redirect_uri", "the web app's URL, without a query or fragment");
 }
 
-// Proposes the login of the attempt's verified identity. `name` is used only if the identity has no account
-// yet.
+// Proposes a LogInWithSso command for the verified identity in `attempt`. If that identity has no account
+// yet, `name` is the name for the new account. Otherwise `name` is not used.
 void log_in_identity(const FinishSsoCall& call, SsoAttempt attempt, const LoginKey& key,
                      const std::string& name) {
   const auto token = new_token(call->node());

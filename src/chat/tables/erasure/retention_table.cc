@@ -7,9 +7,9 @@ namespace {
 
 constexpr std::int64_t kRetentionDay_ms = 24LL * 3600 * 1000;
 constexpr std::int64_t kRetentionPassInterval_ms = 4LL * 3600 * 1000;
-// The retention clock follows wall time, but runs at most this many times as fast as cluster time. A wall
-// clock that jumps ahead thus expires nothing at once. The factor must exceed 1, because cluster time stands
-// still while the cluster is down, and the clock has to catch up afterwards.
+// The retention clock follows wall time, but runs at most this many times as fast as cluster time. So if the
+// wall clock jumps ahead, messages do not suddenly expire. The factor must exceed 1, because cluster time
+// stands still while the cluster is down, and the retention clock has to catch up with wall time afterwards.
 constexpr std::int64_t kMaxRetentionClockSpeed = 2;
 
 }  // namespace
