@@ -24,7 +24,8 @@ struct CborMap {
 };
 
 // Reads the map at the start of `bytes`. Rejects tags, indefinite lengths and repeated labels, which
-// authenticators must not send. Also rejects a map with more than 256 items, including nested ones.
+// authenticators must not send. Also rejects a map with more than 256 items in total, counting the items
+// inside nested arrays and maps.
 [[nodiscard]] std::optional<CborMap> read_cbor_map(std::string_view bytes);
 
 }  // namespace parley::identity

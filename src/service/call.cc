@@ -160,9 +160,9 @@ node::CallToLeader CallBase::make_leader_call() {
           .may_have_happened = has_proposed_};
 }
 
-// This node may already have proposed the write. If the write has a request id, forwarding it is still safe,
-// because the leader's attempt uses the same id, so the write takes effect only once. A proposed write that
-// is not safe to repeat fails instead of being forwarded.
+// If the call is a write, this node may already have proposed it. Forwarding is still safe if the write has a
+// request id: the leader's attempt uses the same id, so the write takes effect only once. If a proposed write
+// is not safe to repeat, call_leader() returns an error instead of forwarding the write.
 void CallBase::forward_to_leader() {
   node().call_leader(make_leader_call(), [self = shared_from_this()](base::Result<std::string> result) {
     self->post([self, result = std::move(result)]() mutable { self->complete(std::move(result)); });

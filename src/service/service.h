@@ -48,9 +48,10 @@ struct CallContext {
   // True if another node forwarded the call, for example because its own state is unusable. The call is not
   // forwarded again, and only the forwarding node counts it in its metrics.
   bool is_forwarded = false;
-  // True if the call arrived on the admin socket of this node or of the forwarding node. Set only for the
-  // methods that need to know this (see MethodInfo). An operator needs no token for the cluster's methods or
-  // for the methods of admins.
+  // True if the caller is an operator, which means that the call arrived on the admin socket of this node or
+  // of the forwarding node. Set only for the methods that need to know this (see MethodInfo). An operator
+  // needs no token for the methods that manage the cluster, or for those that otherwise require an admin's
+  // account.
   bool is_operator = false;
   // The client's IP address and user agent. Set only for writes with MethodInfo::is_account_related.
   std::string address;
@@ -58,9 +59,9 @@ struct CallContext {
   std::uint64_t connection_id = 0;  // Equal for the calls that share a connection.
 };
 
-// Receives the serialized response or the error. It is called once, on any thread. The response counts
-// against the response budget for as long as it exists, so the transport must keep it until it has written
-// the bytes.
+// Receives the serialized response or the error. It is called once, on any thread. The EncodedResponse counts
+// against the response budget until that object is destroyed. The transport must keep the object until the
+// bytes have been written, so that the budget covers all unsent bytes.
 using ReplyCallback = std::move_only_function<void(base::Result<EncodedResponse>)>;
 
 // The transport's end of a server stream. The service calls it from one thread at a time, and never after
@@ -72,7 +73,8 @@ class ReplyStream {
   // queue much data must count the queued bytes against this budget.
   virtual void use_budget(std::shared_ptr<ResponseBudget> /*budget*/) {}
   // Queues a response. Returns false if the queue is full, the client is gone or the transport has ended the
-  // stream. The service then calls finish(), unless the response is one that may be lost.
+  // stream. The service then calls finish(), unless the client can do without this response, as it can
+  // without a typing notice.
   [[nodiscard]] virtual bool send(std::string message) = 0;
   // Returns the number of queued responses, so that a producer that is able to pause can apply backpressure.
   [[nodiscard]] virtual std::size_t waiting_messages() { return 0; }
@@ -108,10 +110,10 @@ struct ServiceOptions {
   std::size_t max_waiting_passwords = 64;
   std::size_t max_calls_in_flight = 20'000;  // Further unary calls fail with RESOURCE_EXHAUSTED.
   std::size_t max_request_bytes_in_flight = 128UL * 1024 * 1024;
-  // Limits the responses and stream messages that clients have not read yet. Beyond this limit, reads fail
-  // with RESOURCE_EXHAUSTED and streams with a backlog are cut off. Completed writes still get their
-  // responses, and new writes are accepted until responses to writes alone reach the limit. See
-  // ResponseBudget.
+  // The limit on the total size of the responses and stream messages that clients have not read yet. Beyond
+  // this limit, read-only calls fail with RESOURCE_EXHAUSTED, and streams with a backlog are cut off.
+  // Completed writes still get their responses. The unread responses to writes are also counted separately,
+  // and new writes are accepted until that separate total reaches the limit. See ResponseBudget.
   std::size_t max_response_bytes_in_flight = 256UL * 1024 * 1024;
   std::size_t max_streams = 60'000;
   std::size_t max_cached_sessions = 100'000;
@@ -138,8 +140,8 @@ struct ServiceLoad {
 class Service {
  public:
   Service(node::ChatNode& node, ServiceOptions options);
-  // Waits for running password hashes. Calls that are waiting for the node keep the shared state alive, and
-  // may complete after the destructor has returned.
+  // Blocks until the password hashes that are being computed have finished. An API call that is still waiting
+  // for the node keeps the Service::State alive, and may complete after the destructor has returned.
   ~Service();
   Service(const Service&) = delete;
   Service& operator=(const Service&) = delete;

@@ -285,8 +285,9 @@ TEST_F(PeerProxiesTest, CloseConnectionsToDeadNodeOrFromUnknownProcess) {
   const Socket to_dead = new_socket();
   ASSERT_TRUE(to_dead.dial(proxy_port(1))) << "nothing listens behind the proxy";
   EXPECT_TRUE(receives(to_dead, "(closed)"));
-  // The proxy identifies the dialling node by its process id. Registering pid 1 as node 1 means that the test
-  // process is no longer a node, so the proxy must close the connections that the test opens.
+  // The proxy identifies the dialling node by its process id. The fixture has registered the test process as
+  // node 1. Registering pid 1 in its place makes the test process unknown, so the proxy must close the
+  // connections that the test opens.
   proxies_->on_node_started(1, 1);
   const Socket stranger = new_socket();
   ASSERT_TRUE(stranger.dial(proxy_port(2)));

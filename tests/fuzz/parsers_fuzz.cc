@@ -194,8 +194,9 @@ std::string with_valid_backup_hash(std::string_view bytes) {
   return repaired;
 }
 
-// A mutated backup fails its checksum. So an invalid input is unpacked again with a corrected hash, which
-// lets mutations reach the round trip.
+// The unpacker rejects a mutated backup, because the hash in its trailer no longer matches. So a rejected
+// input is unpacked again with a corrected hash. Mutated backups can then reach the check that packing and
+// unpacking them again gives the same result.
 void fuzz_backup(std::string_view bytes) {
   auto unpacked = unpack_backup(bytes);
   if (!unpacked) {
@@ -321,8 +322,8 @@ extern "C" int LLVMFuzzerTestOneInput(const char* bytes, std::size_t size_bytes)
 
 extern "C" std::size_t LLVMFuzzerMutate(char* bytes, std::size_t size_bytes, std::size_t max_bytes);
 
-// SQLite rejects a database at once if inserted or deleted bytes have shifted its pages. So most mutations of
-// a database overwrite a few bytes in place.
+// SQLite rejects a database at once if inserted or deleted bytes have shifted its pages. So if the input is a
+// database, this function usually just overwrites a few bytes in place.
 extern "C" std::size_t LLVMFuzzerCustomMutator(char* bytes, std::size_t size_bytes, std::size_t max_bytes,
                                                unsigned seed) {
   std::minstd_rand random(seed);

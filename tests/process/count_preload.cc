@@ -52,8 +52,8 @@ CostCounters& counters() {
 }
 
 // Counts the peer frames in one write (see docs/architecture.md for their format). A socket is recognized as
-// a peer connection by the text "PARLEY NODE" with which it opens. This relies on a node writing whole
-// frames, which it does as long as the peer keeps reading.
+// a peer connection by the text "PARLEY NODE" with which it opens. The frames are counted correctly only if
+// no frame is split across two writes. A node writes whole frames as long as the peer keeps reading.
 void count_peer_frames(int socket, const iovec& written) {
   constexpr std::size_t kHeaderBytes = 5;
   static std::array<bool, 1024> is_peer_socket{};

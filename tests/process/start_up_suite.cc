@@ -140,7 +140,8 @@ TEST(StartUp, LogsPeerAddressThatIsClientPortOrUnresolvable) {
 }
 
 // The test sends SIGHUP and then SIGTERM. Even if both are pending, the node receives SIGHUP first, because
-// it has the lower signal number. So if the node logs that SIGTERM stopped it, it has ignored SIGHUP.
+// SIGHUP has the lower signal number. So if the node logs SIGTERM as the reason for stopping, the node must
+// have ignored SIGHUP.
 TEST(StartUp, NodeWithoutTerminalOrUnderNohupIgnoresHangup) {
   Cluster single_node(1);
   single_node.stop(1, SIGTERM);

@@ -8,9 +8,10 @@
 namespace parley::chat {
 namespace {
 
-// Whether the command may post through the hook. An incoming hook requires its secret. Other hooks post only
-// the bot's replies, which come from a node and so need no secret. A reply is therefore not lost if the
-// secret is rotated while the node is calling the hook's URL.
+// Whether the command may post through the hook. A post to an incoming hook must present the hook's secret.
+// Outgoing hooks and slash commands post only the bot's replies. A reply comes from a node, so it need not
+// present a secret. A reply is therefore not lost if an admin rotates the hook's signing secret while the
+// node is calling the hook's URL.
 bool may_post_through(const Hook& hook, const PostHookMessage& command) {
   return hook.kind == HookKind::incoming ? !command.is_reply() && command.secret == hook.secret
                                          : command.is_reply();
@@ -141,8 +142,9 @@ CommandResult CommandExecutor::apply(const PostHookMessage& command) {
   // Recognize a repeated post before the remaining checks. The first post succeeded, so the repeat must
   // succeed too, even if the hook has been disabled or has reached its rate limit since.
   //
-  // A post is a reply if it carries the response of an outgoing hook's server. The cluster may call that
-  // server twice for one message and receive two different texts, so a reply's digest is not compared.
+  // A post is a repeat if its idempotency key is already stored. A repeat must have the same content digest
+  // as the first post, unless it is a reply, which carries the response of an outgoing hook's server. The
+  // cluster may call that server twice for one message and receive two different texts.
   if (const auto digest =
           command.key == 0 ? std::nullopt : store_.hooks.digest_of_key(hook->id, command.key, now_ms())) {
     return command.is_reply() || *digest == command.request.content_digest

@@ -34,8 +34,8 @@ base::Result<FileRow> find_visible_file(Store& store, AccountId account, FileId 
 
 // Returns the conversation that `query` selects:
 // - The conversation's id, if the query names one conversation.
-// - The id none (zero), if the query selects all conversations.
-// - nullopt, if the query names a peer with whom the caller has no conversation.
+// - An id of zero (none), if the query selects all conversations.
+// - nullopt, if the query names an account (`query.peer`) with which the caller has no direct conversation.
 base::Result<std::optional<ConversationId>> requested_conversation(Store& store, AccountId caller,
                                                                    const MessageQuery& query) {
   const ConversationId id = query.conversation;

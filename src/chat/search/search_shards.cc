@@ -16,8 +16,9 @@ namespace {
 
 // Used to estimate a shard's size: this many bytes of indexed text take about one byte in the index file.
 constexpr std::size_t kTermBytesPerStoredByte = 3;
-// If a query's `fast_part` matches at most this many messages of a shard, its `slow_part` is skipped.
-// Checking the text of so few messages is about ten times faster than looking up a common prefix in FTS5.
+// If a query's `fast_part` matches at most this many messages of a shard, the search does not look up the
+// query's `slow_part`, such as a word prefix, in FTS5. It checks the text of those messages instead. For so
+// few messages, that is about ten times faster than looking up a common prefix.
 constexpr std::size_t kFewCandidates = 32;
 
 constexpr const char* kShardList = R"sql(
@@ -26,8 +27,9 @@ CREATE TABLE IF NOT EXISTS shard (number INTEGER PRIMARY KEY, first INTEGER, siz
 constexpr const char* kShardDefinition =
     R"sql( USING fts5 (terms, tokenize = "ascii tokenchars '_+#'", content = '', detail = none, columnsize = 0))sql";
 // The columns of the table that lists a shard's changed messages. `terms` holds the new terms of a replaced
-// message, and is empty for an erased one. Each shard has its own such table, because dropping a table is the
-// only sure way to overwrite every copy of the deleted words in the file.
+// message, and is empty for an erased one. These terms become deleted words if the message is later edited
+// again or erased. Dropping a table is the only sure way to overwrite every copy of such words in the file.
+// So each shard has its own table of changes, which a purge of the shard drops.
 //
 // The table also holds the shard's TermFilter, in a row with a negative id (see Shard::filter_id()). A purge
 // must erase the filter too, because someone with the file could guess a deleted word and test the guess
@@ -39,7 +41,8 @@ constexpr const char* kChangesDefinition = " (id INTEGER PRIMARY KEY, terms TEXT
 // term. with_shard_tags() therefore adds two tags to every message:
 // - kEveryEntryTag. Testing for this tag shows whether the shard contains the message at all.
 // - The number of distinct terms, such as "_n12". replace() may skip a message that already has all of its
-//   new terms in the shard. Without this tag, replace() would miss an edit that only removes terms.
+//   new terms and tags in the shard. After an edit that only removes terms, all remaining terms are in the
+//   shard, but the tag with the new number is not. So replace() does not skip that edit.
 constexpr const char* kEveryEntryTag = "_a";
 
 using TermSet = boost::unordered_flat_set<std::string_view, std::hash<std::string_view>>;

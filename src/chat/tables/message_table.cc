@@ -72,8 +72,9 @@ std::optional<MessageLocation> MessageTable::location(MessageId id) {
 }
 
 std::optional<MessageRow> MessageTable::find(MessageId id) {
-  // Flush the buffer only if it may hold the message. Buffered rows have the highest ids, so looking up an
-  // older message for a reply or a quote does not cut a batch of inserts short.
+  // A flush ends the current batch of inserts early, so flush the insert buffer only if it may hold the
+  // message. Buffered rows have the highest ids. An older message, such as one that a reply quotes, can
+  // therefore be read without a flush.
   const bool may_be_buffered = !pending_.rows().empty() && id >= pending_.rows().front().location.id;
   StatementRun run(may_be_buffered ? flushed(find_) : find_, id);
   return run.step() ? std::optional(read_message(run)) : std::nullopt;

@@ -1,7 +1,8 @@
 // SessionTable stores the sessions. Each row is keyed by the position that opened or last renewed the
 // session. An unused session expires a fixed time after that point, and cluster time never decreases, so the
-// order of positions is also the order of expiry. A deadline or the login policy can end a session earlier.
-// Private to chat, and used only on the thread that owns the Store.
+// order of positions is also the order of expiry. A session can end earlier if it has a deadline of its own,
+// or if the login policy sets a maximum lifetime. LoginPolicyTable handles both cases. Private to chat, and
+// used only on the thread that owns the Store.
 #pragma once
 
 #include <cstring>
@@ -43,7 +44,8 @@ class SessionTable {
   void clear_cache();
 
   [[nodiscard]] std::optional<SessionRow> find(const SessionHash& hash);
-  // The next three functions consider only `expires_ms`, and ignore deadlines and the login policy.
+  // The next three functions consider only `expires_ms`. They ignore that a session may have to end earlier,
+  // because of its own deadline or a maximum lifetime (see LoginPolicyTable).
   //
   // Returns the account's sessions in order of expiry, earliest first.
   [[nodiscard]] std::vector<SessionRow> of_account(AccountId account);

@@ -18,9 +18,10 @@ namespace parley::chat {
 [[nodiscard]] bool can_see_quote_of(Store& store, AccountId account, const MessageLocation& location);
 // Whether `account` is a member of the room, or one of the two accounts of the direct conversation.
 [[nodiscard]] bool is_in_conversation(Store& store, AccountId account, ConversationId conversation);
-// Returns the lanes of a direct conversation that must be read to list its messages. `lanes` must not have
-// kLaneThreadOnly set. Depending on `replies`, the result has these lanes, their counterparts for thread-only
-// replies, or both. It may omit empty lanes.
+// Returns the lanes of a direct conversation that must be read to list its messages. The caller passes the
+// wanted lanes in `lanes`, without the bit kLaneThreadOnly. Each of them has a counterpart with that bit set,
+// which holds thread-only replies. Depending on `replies`, the result has the wanted lanes, their
+// counterparts, or both. The result may omit empty lanes.
 [[nodiscard]] std::vector<Lane> select_lanes(Store& store, ConversationId conversation,
                                              std::vector<Lane> lanes,
                                              ThreadReplies replies = ThreadReplies::included);
@@ -57,11 +58,13 @@ void set_mentions(MessageDetails& details, const StoredMentions& mentions);
 [[nodiscard]] Quote shared_quote_of(Store& store, const MessageRow& row);
 [[nodiscard]] Profile profile_of(Store& store, AccountId account);
 
-// Addresses `event` to the members of the message's room or, for a direct message, to the accounts that can
-// see it. Returns false only for a direct message that no account can see.
+// Sets the audience of `event`, which is about the message at `location`. For a message in a room, the
+// audience is the room's members. For a direct message, the audience is the accounts that can see the
+// message. Returns false only for a direct message that no account can see.
 [[nodiscard]] bool set_event_audience(Event& event, Store& store, const MessageLocation& location);
 // Converts a stored event record to one or more events. No account is in the audience of more than one of
-// them. If `only` is not none, the caller needs only that account's events, and other events may be omitted.
+// them. A caller that needs the events of just one account can pass that account as `only`. The function may
+// then omit the events of other accounts.
 [[nodiscard]] std::vector<SharedEvent> expand_event(const EventRecord& record, Store& store,
                                                     AccountId only = {});
 

@@ -161,9 +161,9 @@ StatusByNode query_all_nodes(const v1::GetStatusResponse& first, const client::C
         single_node_options.connect_timeout = single_node_options.timeout;
         const client::CallOptions call{.stop = stop, .unreachable_timeout = std::chrono::milliseconds(0)};
         auto status = client::Client(single_node_options).get_status({}, call);
-        // The first attempt checked the certificate against this node's own address. An organisation's
-        // certificate may hold only one host name that all nodes share, so retry with the name of the first
-        // configured server.
+        // The first attempt checked the node's certificate against the host in `address`. But the operator
+        // might have given all nodes one certificate that contains only a shared host name. So retry, and
+        // check the certificate against the name of the first configured server.
         if (!status && single_node_options.tls) {
           single_node_options.tls->name = options.servers.front().host;
           status = client::Client(single_node_options).get_status({}, call);

@@ -12,9 +12,11 @@ namespace parley::cli {
 
 // Returns the --data option, which names the node's data folder.
 [[nodiscard]] Option data_option(std::string& into);
-// Returns the local node's data folder. `data` is the value of --data, which may be empty. The default is
-// ./parley-data if that exists, and otherwise the result of find_installed_data_folder(). If that result is
-// empty, the default is ./parley-data too.
+// Returns the local node's data folder, which is the first of these that applies:
+// - `data`, the value of --data, if it is not empty;
+// - ./parley-data, if that folder exists;
+// - the result of find_installed_data_folder(), if it is not empty;
+// - ./parley-data, although that folder does not exist.
 [[nodiscard]] std::string local_data_folder(const std::string& data);
 // Connects to the node in local_data_folder(). On failure, prints the error and returns the exit code.
 [[nodiscard]] std::expected<client::AdminClient, ExitCode> connect_to_local_node(const CliContext& context,

@@ -19,8 +19,9 @@ struct UploadArgs {
   bool is_picture = false;          // The file is the picture of an account or a room.
 };
 // The ids of the uploaded files, and the request id for the write that will use them, such as a SendMessage.
-// The request ids of the uploads are derived from that id, so a retry with the same --request-id gets the
-// same file ids.
+// Each upload has a request id of its own, which is derived from the write's request id. If the user runs the
+// command again with the same --request-id, the cluster therefore recognizes the uploads as retries, and
+// returns the same file ids.
 struct UploadedFiles {
   std::vector<std::uint64_t> ids;
   std::string request_id;

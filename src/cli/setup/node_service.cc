@@ -46,9 +46,10 @@ std::optional<pid_t> find_node_process(const std::string& data_folder) {
                                                                                : std::nullopt;
 }
 
-// Returns true if the process is gone, or is a zombie with no other threads. A zombie counts because a
-// container's first process may never reap its children. The thread count matters because /proc shows the
-// state of the main thread, which can exit before the other threads release the node's ports and locks.
+// Returns true if the process is gone, or is a zombie with no other threads. A zombie is treated as exited,
+// because a container's first process may never reap its children. However, /proc shows a zombie as soon as
+// the main thread has exited. Other threads may then still hold the node's ports and locks, so they must be
+// gone too.
 bool has_process_exited(pid_t process) {
   std::ifstream file(fmt::format("/proc/{}/status", process));
   std::string status;

@@ -1,7 +1,8 @@
-// What `parley setup` does once the node runs: it waits until the node is ready. Where they apply, it also
-// confirms a restore, creates the first admin's invitation, and waits briefly for the public certificate.
-// Each of these steps can be repeated, and the cluster may already depend on the node, so a failure here
-// reverses nothing. Used only on the main thread.
+// What `parley setup` does once the node runs: it waits until the node is ready. If needed, it also confirms
+// a restore, creates the first admin's invitation, and waits briefly for the public certificate.
+//
+// A failure earlier in the setup undoes the installation, but a failure in these steps does not. The cluster
+// may already depend on the node, and each of these steps can be repeated. Used only on the main thread.
 #pragma once
 
 #include "cli/setup/reporter.h"

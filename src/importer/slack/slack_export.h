@@ -1,5 +1,6 @@
-// Reads a Slack export. It has one JSON file that lists the users, one for each kind of conversation, and
-// for each conversation a folder with one file of messages per day.
+// Reads a Slack export. In an export, one JSON file lists the users. Further JSON files list the
+// conversations, with one file for each kind of conversation. Each conversation also has a folder with one
+// file of messages per day.
 #pragma once
 
 #include <string>

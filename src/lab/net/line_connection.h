@@ -1,5 +1,6 @@
 // LineConnection sends and receives lines of text on a TCP socket, and never blocks. Only the thread that
-// runs the socket's io_context may use it. Its pending operations keep it alive until it is closed.
+// runs the socket's io_context may use the connection. Pending socket operations keep the LineConnection
+// object alive until the connection is closed.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>

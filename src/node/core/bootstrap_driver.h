@@ -34,8 +34,8 @@ class BootstrapDriver {
   [[nodiscard]] bool on_append(const raft::AppendRequest& append);
   // Takes entry 1 from a received snapshot, if this node lacks it.
   void on_snapshot(const raft::BootstrapRecord& record);
-  // Creates entry 1 if this node should do so now, and sends the BootstrapOffer messages that are due to the
-  // other nodes.
+  // Creates entry 1 if this node should do so now, and sends a BootstrapOffer to each node for which an offer
+  // is due.
   void tick(SteadyTime now);
   // Completes the bootstrap if entry 1 has reached the disk. Returns true only on the call that completes it.
   // The rest of the node must not use entry 1 before then.

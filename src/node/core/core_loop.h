@@ -1,11 +1,12 @@
 // CoreLoop drives Raft and every component that depends on it: request routing, bootstrap, membership,
-// snapshots and maintenance. It passes each event to the components that need it, and fixes the order in
+// snapshots and maintenance. It passes each event to the components that need it, and determines the order in
 // which they run. It acts on the rest of the node through CorePorts, PeerAdmission and the callbacks of
 // requests.
 //
-// run_iteration() first handles all events that have arrived, then runs at most one tick, and finally passes
-// on the log's output. Ticks that were missed are not made up for, so a stalled process does not mistake its
-// own delay for a timeout. The next iteration is due at the next event, or at next_wakeup().
+// run_iteration() first handles all events that have arrived, and then runs at most one tick. Finally it
+// takes the log's output, such as newly committed entries and the results of read barriers, and passes that
+// output to the other components. Ticks that were missed are not made up for, so a stalled process does not
+// mistake its own delay for a timeout. The next iteration is due at the next event, or at next_wakeup().
 //
 // Passive. Used only on the core thread.
 #pragma once

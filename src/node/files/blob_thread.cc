@@ -22,8 +22,8 @@ constexpr std::chrono::seconds kBlobDiskCheckInterval{1};
 constexpr std::size_t kBlobReadThreads = 4;
 constexpr std::chrono::milliseconds kBlobTaskSlice{1};
 
-// Takes a permit and calls `operation` with a callback that holds the permit and calls `done`. If no permit
-// is available, calls `done` with RESOURCE_EXHAUSTED instead.
+// Takes a permit and calls `operation(callback)`. The callback holds the permit, and passes the operation's
+// result to `done`. If no permit is available, this function calls `done` with RESOURCE_EXHAUSTED instead.
 void with_blob_permit(const std::shared_ptr<Permits>& permits, auto done, auto operation) {
   auto permit = Permit::try_acquire(permits);
   if (!permit) {
@@ -80,7 +80,8 @@ void BlobThread::run(const std::stop_token& stop) {
     }
     members_.reset();
     // Run several queued tasks in a row, so that step() can batch their writes and messages. Stop after
-    // kBlobTaskSlice, because tasks may block on the disk, and would then delay the responses.
+    // kBlobTaskSlice, because tasks may block on the disk. Messages to peers are flushed only after this
+    // loop, so a long run of tasks would delay the responses of the tasks that have already run.
     for (const blobs::Time end = now() + kBlobTaskSlice; !tasks.empty() && now() < end; tasks.pop_front()) {
       tasks.front()();
     }
@@ -158,10 +159,12 @@ void BlobThread::get(const base::BlobHash& hash, Deadline deadline, blobs::GetDo
 }
 
 void BlobThread::survey(base::Position verify_position, Deadline deadline, blobs::SurveyDone done) {
-  // If `verify_position` is none, the members only check which blobs they have, and `is_fresh` makes each
-  // member start a new scrubber round. Older releases ignore `is_fresh`, and start at most one round for each
-  // `ScrubRequest::position`. That field is therefore set to the position at which the set of blobs last
-  // changed, so that a node of an older release also reports on the current blobs.
+  // If `verify_position` is none, the members check which blobs they have, but do not verify the contents.
+  // The reports must describe the current blobs, so `is_fresh` makes each member start a new scrubber round.
+  //
+  // A node of an older release ignores `is_fresh`. It starts a new round only if `ScrubRequest::position` is
+  // higher than in earlier requests. That field is therefore set to the position at which the set of blobs
+  // last changed, so that such a node starts a new round if the set has changed since the last request.
   const blobs::ScrubRequest check =
       verify_position.is_none()
           ? blobs::ScrubRequest{.position = base::Position(changed_at_), .is_fresh = true}

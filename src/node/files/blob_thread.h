@@ -39,7 +39,7 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
   void on_link_changed();
   void schedule_round();
   [[nodiscard]] BlobPlacement& placement() { return placement_; }
-  // Passes the node's status to BlobReadiness::observe(), and wakes the blob thread if that requests a
+  // Passes the node's status to BlobReadiness::observe(), and wakes the blob thread if observe() requests a
   // catch-up.
   void on_status(const NodeStatus& status, std::optional<std::uint32_t> age_ms);
   // While `is_paused` is true, the scrubber deletes no blobs.
@@ -60,8 +60,12 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
   void read_referenced_blobs(unsigned first_bucket) override;
   void warn(const std::string& message) override;
 
-  // Queues a task for the blob thread. The queue cannot overflow, because each task either holds a permit,
-  // reports the end of one of the few write jobs, or is of a kind of which only a few are queued at once.
+  // Queues a task for the blob thread. The queue cannot overflow, because the number of queued tasks of every
+  // kind is limited:
+  // - A task for a call or for a peer's message holds a permit, and the queue has space for more tasks than
+  //   there are permits.
+  // - A task that reports the end of a write job is one of few, because only a few write jobs run at once.
+  // - Each other kind has only a few tasks queued at any time.
   void post(Task task);
   // Takes a permit and runs `operation(done)` on the blob thread. If no permit is available, calls `done`
   // with RESOURCE_EXHAUSTED instead.

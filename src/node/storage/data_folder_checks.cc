@@ -138,8 +138,9 @@ std::string describe_folder_error(const std::string& path, const wal::DiskError&
           "or mount the file system with locking enabled",
           path);
     case ENOENT: {
-      // Creating the data folder reported that it exists, but creating `log` inside it failed. So the data
-      // folder is a dangling symbolic link.
+      // If the error is about `log`, then something exists at the data folder's path, because the earlier
+      // step of creating that folder did not fail. Yet creating `log` inside it failed with ENOENT. So the
+      // path must be a symbolic link whose target does not exist.
       if (error.path == path + "/log") {
         return fmt::format(
             "cannot use the data folder {}: it is a symbolic link to a folder that does not exist", path);

@@ -26,8 +26,8 @@ inline constexpr const char* kWipeMarkerFile = "begin-anew";
 // Marks a node that has wiped its folder because of kWipeMarkerFile, and has not rejoined its cluster yet.
 // While this file exists, the node must not bootstrap a new cluster.
 inline constexpr const char* kJoinMarkerFile = "joins";
-// The folder in which a backup is unpacked. Once the files are complete they move to the data folder, the log
-// last.
+// The folder in which a backup is unpacked. Once the files are complete, the restore moves them to the data
+// folder. It moves the log last, so that a data folder with a log always holds a complete restore.
 inline constexpr const char* kRestoringFolder = "restoring";
 // The name of the state file until the first snapshot replaces it.
 inline constexpr const char* kInitialStateFile = "state.db";
@@ -46,9 +46,11 @@ inline constexpr const char* kQuarantinedFile = "state.db.given-up";
 [[nodiscard]] bool is_state_file(const std::string& file);
 // Like is_state_file(), but also true for a state's companion files, such as SQLite's WAL.
 [[nodiscard]] bool is_state_or_companion_file(const std::string& file);
-// Returns true if `file` is a copy of the state for a snapshot or a backup, a partly received snapshot, or a
-// state other than `live_state`. A process that ends during a snapshot transfer or a backup leaves such files
-// behind.
+// Returns true if `file` is one of these:
+// - a copy of the state that was made for a snapshot or a backup;
+// - a partly received snapshot;
+// - a state file other than `live_state`.
+// A process that ends during a snapshot transfer or a backup leaves such files behind.
 [[nodiscard]] bool is_leftover_file(const std::string& file, const std::string& live_state);
 // Returns the name that follows `live_state` in the sequence "state.db", "state-2.db", "state-3.db" and so
 // on.

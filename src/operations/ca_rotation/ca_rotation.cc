@@ -36,9 +36,11 @@ bool was_recipient_removed(const RotationRecord& rotation, const std::set<base::
 // Returns the members that keep the current phase from ending:
 // - members that have not completed the phase;
 // - if a recipient of the new CA was removed, also all members that are not recipients.
-// A removed recipient still has the new CA's key, so a second rotation must follow this one. A member that is
-// not a recipient may be the removed machine under a new id. Waiting for that member delays the second
-// rotation, so that the member does not receive the second key.
+//
+// A removed recipient still has the new CA's key, so a second rotation must follow this one. The second
+// rotation will send its key to every member. But a member that is not a recipient may be the removed
+// machine, which has joined again under a new id. So the current phase does not end until that member has
+// been removed too.
 std::vector<base::NodeId> awaited_members(const RotationRecord& rotation,
                                           const std::set<base::NodeId>& members) {
   std::vector<base::NodeId> awaited;
@@ -69,10 +71,11 @@ base::Result<void> store_progress(ClusterAccess& cluster, const RotationRecord& 
   return written ? base::Result<void>() : std::unexpected(written.error());
 }
 
-// The leader may have decided to finish `rotation` just before a recipient of the new key was removed, and
-// its write of that decision may still be on its way. This function stores the record again unchanged, so
-// that the leader's compare-and-set fails and the leader checks the members again. Returns the newest record,
-// which is finished if the leader's write came first.
+// A rotation must not be recorded as finished if a recipient of the new key has been removed. But the leader
+// may have decided to finish `rotation` just before such a removal, and its write of that decision may still
+// be on its way. This function stores the record again with the same contents, which gives the record a new
+// version. The leader's compare-and-set then fails, and the leader checks the members again. Returns the
+// newest record, which is finished if the leader's write came first.
 base::Result<RotationRecord> cancel_pending_finish(ClusterAccess& cluster, const RotationRecord& rotation) {
   if (const auto stored = store_progress(cluster, rotation);
       !stored && stored.error().reason != kRecordChanged) {
@@ -234,8 +237,10 @@ base::Result<void> CaRotation::advance(RotationRecord rotation) {
     rotation.done.insert(status.self);
     return store_progress(cluster_, rotation);
   }
-  // Only the leader begins the next phase, because only it is sure to know the newest list of members. It
-  // waits until that list is committed, because a change of leader could still undo the removal of a member.
+  // A phase must not end before every member has completed it. Only the leader is sure to know the newest
+  // list of members, so only the leader begins the next phase. The leader first waits until that list is
+  // committed. Otherwise a change of leader could undo a removal, and bring back a member that has not
+  // completed the phase.
   if (status.is_leader && !status.is_changing_membership &&
       awaited_members(rotation, rotation_members(status)).empty()) {
     return begin_next_phase(std::move(rotation));
@@ -264,8 +269,9 @@ base::Result<void> CaRotation::begin_next_phase(RotationRecord rotation) {
   return stored;
 }
 
-// Each phase repeats the steps of the earlier phases, which then change nothing. So a node that has somehow
-// missed a phase either catches up or reports why it cannot.
+// Each phase repeats the steps of the earlier phases. On a node that has already done those steps, repeating
+// them changes nothing. A node that has somehow missed a phase either catches up in this way or reports why
+// it cannot.
 base::Result<void> CaRotation::perform_step(const RotationRecord& rotation) {
   auto changed =
       change_trusted_cas(*settings_.certificate_manager, cluster_.now_unix_s(), [&rotation](tls::CaSet& cas) {

@@ -19,7 +19,8 @@ namespace parley::operations {
 [[nodiscard]] v1::CaRotation to_message(const RotationStatus& status);
 
 // Returns `text` with every byte that is not part of valid UTF-8 replaced. A client rejects a whole response
-// that has such a byte in a string field, and error texts may quote a path or another server.
+// that has such a byte in a string field. Error texts can contain such bytes, because they may include a
+// file's path or another server's response.
 [[nodiscard]] std::string to_valid_utf8(std::string_view text);
 
 }  // namespace parley::operations

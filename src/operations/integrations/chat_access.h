@@ -1,7 +1,8 @@
 // ChatAccess is what delivery needs from the chat's state, beyond the cluster records of ClusterAccess. It is
 // an interface so that tests can script the state and the time.
 //
-// Thread-safe. The reads use this node's state without a read barrier, and block. The writes return at once.
+// Thread-safe. If a method reads the state, it blocks, and uses this node's state without a read barrier. A
+// method that proposes a command returns at once.
 #pragma once
 
 #include <variant>
@@ -37,8 +38,9 @@ class ChatAccess {
   // These two methods fill in the command's request key. `done` runs on any thread, and must not block.
   virtual void post_reply(const chat::PostHookMessage& command, node::WriteCallback done) = 0;
   // Proposes the command that deletes a subscription or disables a hook, and does not report the result. Call
-  // it if the receiver's URL is gone, or if a subscription is bound to a replaced VAPID key. If the write is
-  // lost, the next attempt fails in the same way and leads to another call of this method.
+  // this method if the receiver's server reports that the URL no longer exists (for example with HTTP status
+  // 410), or if a subscription is bound to a replaced VAPID key. If the command is lost, the next delivery
+  // attempt for this receiver meets the same problem, which leads to another call of this method.
   virtual void end_receiver(const chat::EndReceiver& command) = 0;
 };
 

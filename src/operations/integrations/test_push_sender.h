@@ -1,6 +1,7 @@
 // TestPushSender sends the test notifications that users request. A test push leaves from the node that got
-// the call, and is not retried, so the user sees the push service's response at once. Users choose the URL,
-// so the tests are limited in rate and number. Thread-safe.
+// the call, and is not retried, so the user sees the push service's response at once. A user chooses a
+// subscription's URL, and could thus use test pushes to flood a server. So this class limits how often one
+// subscription can be tested, and how many test pushes run at once. Thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -34,8 +35,8 @@ class TestPushSender {
 
   const DeliveryContext context_;
   std::mutex mutex_;  // Guards the members below.
-  // When each recently tested subscription was last tested, by the steady clock. Enforces
-  // kMinTestInterval_ms.
+  // The steady-clock time of each subscription's last test push, kept only if it is recent. admit() uses
+  // these times to enforce kMinTestInterval_ms.
   std::map<chat::SubscriptionId, std::int64_t> recent_tests_ms_;
   std::size_t running_tests_ = 0;
 };

@@ -1,9 +1,10 @@
-// SessionRenewer keeps sessions from expiring while they are in use. Reads, writes and the heartbeats of open
-// streams all report their session here. About once per check interval, the renewer looks the session up, and
-// proposes a renewal if the session was opened or last renewed more than a day ago.
+// SessionRenewer keeps sessions from expiring while they are in use. The service calls record_use() for each
+// read, each write and each heartbeat of an open stream. About once per `check_interval`, the renewer
+// *checks* a session that is in use: it looks the session up, and proposes a renewal if the session was
+// opened or last renewed more than a day ago.
 //
-// Only a few checks run at once. Thousands of streams can report their sessions within a second, and their
-// renewals would otherwise crowd out users' writes. No caller waits for a renewal. If one is skipped or
+// Only a few checks run at once. Thousands of streams can use their sessions within a second, and their
+// renewals would otherwise crowd out users' writes. No caller waits for a renewal. If a renewal is skipped or
 // fails, a later use of the session makes up for it.
 //
 // Thread-safe. Checks in progress keep this object alive. Internal to src/service.
@@ -35,8 +36,8 @@ class SessionRenewer : public std::enable_shared_from_this<SessionRenewer> {
   void record_use(const chat::SessionHash& session, const chat::SessionInfo& info);
 
  private:
-  // Limits how many sessions are checked at once for whether they need a renewal. A check that proposes a
-  // renewal counts until that renewal has completed.
+  // The maximum number of session checks in progress. A check finds out whether one session needs a renewal.
+  // If the check proposes a renewal, it stays in progress until that renewal has completed.
   static constexpr std::size_t kMaxConcurrentChecks = 16;
 
   // Returns a permit if the session is due for a check and a permit is free. The session is then not due

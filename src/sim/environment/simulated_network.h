@@ -1,6 +1,7 @@
-// SimulatedNetwork connects the simulated nodes in virtual time. It follows node/peer/transport.h: a
-// connection delivers messages in order and at most once, unless delay_and_duplicate() is in effect. A
-// partition shows only as silence until the keepalive times out. A link is the connection from one node to
+// SimulatedNetwork connects the simulated nodes in virtual time. It gives the guarantees that
+// node/peer/transport.h describes: a connection delivers messages in order and at most once, unless
+// delay_and_duplicate() is in effect. During a partition, the nodes get no error at first. Messages just stop
+// arriving, until the keepalive timeout closes the connection. A link is the connection from one node to
 // another, so two nodes have two links. Not thread-safe.
 #pragma once
 
@@ -48,9 +49,10 @@ class SimulatedNetwork {
   void limit_send_queue(base::NodeId from, base::NodeId to, std::size_t max_unsent) {
     quality_[{from, to}].max_unsent = max_unsent;
   }
-  // Delays the Raft messages in `percent` of the deliveries on one link, so that they arrive out of order.
-  // Half of the delayed messages arrive twice: once on time, and once late. The same percentage of snapshot
-  // requests and pieces is lost, delayed or duplicated.
+  // Makes messages on one link arrive out of order. The link delivers messages in batches.
+  // - In `percent` of the batches, the Raft messages are delayed. In half of these cases they arrive twice:
+  //   once on time, and once late.
+  // - `percent` of the snapshot requests and pieces are lost, delayed or duplicated.
   void delay_and_duplicate(base::NodeId from, base::NodeId to, std::uint64_t percent) {
     quality_[{from, to}].late_percent = percent;
   }

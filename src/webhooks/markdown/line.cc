@@ -152,8 +152,9 @@ std::string render_line(std::span<const Span> spans) {
     const Span& span = spans[index];
     std::string_view following;
     if (index + 1 < spans.size()) {
-      // If the next span is not literal text, its first character is not known until it is rendered. "[" is
-      // a safe stand-in, because it counts neither as a space nor as the end of a name.
+      // If the next span is not literal text, its first character is not known until it is rendered. Use "["
+      // as a stand-in, which is neither a space nor a character that ends a name. The current span then takes
+      // the cautious form: a URL becomes a named link, and a mention ends with a word joiner.
       following = spans[index + 1].kind == SpanKind::literal ? std::string_view(spans[index + 1].text) : "[";
     }
     switch (span.kind) {

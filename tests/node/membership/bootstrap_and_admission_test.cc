@@ -140,8 +140,8 @@ TEST(Bootstrap, DifferentClusterListsPreventBootstrap) {
   EXPECT_FALSE(bootstrapper.try_bootstrap(secrets()));
 }
 
-// J1: node 1 is wiped and restarted with the same options. It has the lowest id, but must not bootstrap
-// again.
+// J1: node 1 is wiped and restarted with the same options. The node with the lowest id normally bootstraps
+// the cluster, but node 1 must not do so a second time.
 TEST(Bootstrap, J1NeverBootstrapsAfterHelloFromBootstrappedPeer) {
   Bootstrapper bootstrapper(member(1, 99), list(), std::nullopt);
   bootstrapper.on_hello(bootstrapped_hello(member(2)));

@@ -12,7 +12,7 @@ namespace parley::testing {
 [[nodiscard]] std::vector<std::filesystem::path> state_files(const std::filesystem::path& data_folder);
 
 // Flips one bit of a random nonzero byte. Zero bytes are skipped because they are probably unused. Returns
-// false if no such byte was found or the write failed.
+// false if no nonzero byte was found or the write failed.
 bool flip_bit(const std::filesystem::path& file, std::mt19937_64& random);
 // Truncates the file at a random nonzero byte, or to zero length if none is found. Returns false if the
 // truncation failed.

@@ -1,8 +1,10 @@
 // ErasureTable records which accounts are erased and which rooms are deleted, and how far the erasure of
-// messages has come. It also searches other tables for the rows to erase. It deletes such rows itself only if
-// the class for their table does not cache them.
+// messages has come. It also searches other tables for the rows to erase. Each of those other tables has a
+// class of its own. If that class caches the rows, they must be deleted through that class. ErasureTable
+// deletes only rows that are not cached.
 //
-// The tables exist from state format 9 on. Private to chat, and used only on the thread that owns the Store.
+// ErasureTable's own tables exist from state format 9 on. Private to chat, and used only on the thread that
+// owns the Store.
 #pragma once
 
 #include <cstddef>
@@ -51,16 +53,17 @@ class ErasureTable {
   [[nodiscard]] Position version();
   void set_version(Position position);
 
-  // These functions read and write the progress of erasing an account's messages in rooms or, if `account` is
-  // none, of the retention pass.
+  // These functions read and write the cursor that records how far the erasure of `account`'s messages in
+  // rooms has come. If `account` is none, they use the cursor of the retention pass instead.
   [[nodiscard]] ErasureCursor cursor(AccountId account);
   void put_cursor(AccountId account, const ErasureCursor& cursor);
   void erase_cursor(AccountId account);
 
   // The next two functions do not see messages that are still in the insert buffer.
   //
-  // Returns a cursor at the start of the first lane that has messages, beginning with `lane` of
-  // `conversation`. The lane that is found may belong to a later conversation.
+  // Returns a cursor at the start of the first lane that has messages. The search begins at lane `lane` of
+  // `conversation`, and continues through the higher lanes and then through the conversations with higher
+  // ids.
   [[nodiscard]] std::optional<ErasureCursor> first_lane_from(ConversationId conversation, Lane lane);
   [[nodiscard]] std::vector<ErasureCandidate> candidates_after(const ErasureCursor& cursor,
                                                                AccountId reacting, std::size_t limit);
