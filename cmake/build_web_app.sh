@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the web app from web/ into build/web/dist, unless that is newer than its sources. All presets share the result,
-# so a lock lets only one build run at a time.
+# Builds the web app from web/ into build/web/dist, unless that folder is already up to date. All CMake
+# presets share that folder, so a lock lets only one build run at a time.
 #
 # With the arguments `lab OUT`, builds the lab's page from web/lab into the folder OUT instead. With the argument
 # `packages`, only installs the npm packages.

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # Usage: PARLEY_PRECOMPILED_HEADER=FILE check_header_is_current.sh COMMAND…
 #
-# Runs a compiler command that creates or uses the precompiled header FILE. Then fails if a header from which FILE was
-# built no longer matches FILE.checksums, which happens if someone saves that header during a build. The compiler may
-# then have read a different version of the header than ccache used for its cache key. The failure keeps ccache from
-# storing that wrong result. Clang itself notices only a change in a header's size, because FILE contains no
-# modification times.
+# ccache runs the compiler through this script. COMMAND is a compiler command that creates or uses the precompiled
+# header FILE. After running COMMAND, the script compares the source headers of FILE with their checksums in
+# FILE.checksums, and fails if one differs. That happens if someone saves a source header during a build. ccache may
+# then have computed its cache key from one version of that header, while the compiler read another. The failure keeps
+# ccache from storing the compiler's output under the wrong key. Clang itself notices only a change in a source header's
+# size, because FILE contains no modification times.
 set -euo pipefail
 "$@"
 if ! b2sum --check --quiet "$PARLEY_PRECOMPILED_HEADER.checksums" >&2; then

@@ -21,8 +21,8 @@ to collect them and which ones to alert on. A name in braces is a label.
 A node omits a metric for which it has no value. For example, only the leader reports `parley_peer_match_index`, and
 only a node that uses TLS reports the certificate metrics."""
 
-# The labels of two metrics that this script cannot read from SOURCE, because SOURCE attaches them when it records a
-# call, and not where it declares the metrics.
+# The labels of two metrics. This script cannot read these labels from SOURCE, because SOURCE attaches them when it
+# records a call, and not where it declares the metrics.
 CALL_LABELS = {"parley_requests_total": ["method", "code"], "parley_request_duration_seconds": ["method"]}
 # Additional labels that SOURCE attaches with add_label(), after the statement that declares the metric. This script
 # reads only the label in the declaration.

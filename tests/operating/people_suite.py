@@ -40,7 +40,8 @@ class Accounts(CliTest):
             self.assertIn("Only an admin", self.run_as("bob", "admin", *words.split(), code=1))
 
         # The only admin has forgotten her password, so the operator creates a reset link. This must work even at a node
-        # that has had no contact with one of the members since it started, so node 2 is restarted while node 1 is down.
+        # that has not reached one of its peers since its own start. To set that up, restart node 2 while node 1 is
+        # down.
         self.nodes.stop_node(2)
         self.nodes.start_node(2)
         self.run_as("bob", "room", "create", "first")

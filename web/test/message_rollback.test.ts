@@ -123,8 +123,9 @@ test('a page from a lagging node does not roll back the main window in a merge',
   expect(bodies(timeline)).not.toContain('970');
 });
 
-// Delays the response to loadOlder() until the user has jumped. After a jump to message 915, the excerpt is
-// still open when that response arrives. After a jump to 935, it has already merged into the main window.
+// Delays the response to loadOlder() until the user has jumped. The jump loads an excerpt around its target.
+// After a jump to message 915, that excerpt is still open when the delayed response arrives. After a jump to
+// 935, the excerpt has already merged into the main window by then.
 test.each([915, 935])('an older page that arrives after a jump to %i rolls nothing back', async (target) => {
   let isHeld = false;
   let hasJumped = false;

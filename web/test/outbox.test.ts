@@ -104,8 +104,8 @@ test('messages are sent in order, one at a time, and once each', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
-  // Record how many messages are committed when each send arrives. Each send takes a moment, so that concurrent
-  // sends would overlap.
+  // Record how many messages are committed when each send arrives. Also delay each send a little. If the
+  // outbox sent messages concurrently, their sends would then overlap and record the same number.
   const committedBefore: number[] = [];
   cluster.onCall = (_, name) => {
     if (name !== 'sendMessage') return undefined;
@@ -207,8 +207,9 @@ test('a message with a forgotten request id is reported as unknown, and never re
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
-  // A node omits the log position from this error if it may have forwarded the write twice. The first copy
-  // may then have been executed, so a retry with a new id could send the message twice.
+  // The refusal below has no log position. A node omits the position if it may have forwarded the write to
+  // the leader twice. The first copy of the write may then have been executed, so a retry with a new id could
+  // send the message twice.
   cluster.refuseSend = () =>
     refusal(Code.FailedPrecondition, 'REQUEST_ID_FORGOTTEN', {
       outcome: 2,
@@ -417,8 +418,9 @@ test('a refused id that will soon be valid is kept while another tab may have it
   };
   cluster.onCall = (_, name) => {
     if (name !== 'sendMessage' || ++calls > 2) return undefined;
-    // The request id's time is too far ahead, so the first attempt is refused while the second is in flight. The second
-    // arrives only once the cluster's clock has advanced enough to accept the id.
+    // Hold the first attempt until the second is in flight. The cluster then refuses the first, because the
+    // request id's time is too far ahead. Hold the second attempt until the cluster's clock has advanced
+    // enough to accept the id.
     return calls === 1 ? until(() => calls > 1) : until(isTaken);
   };
   timeline.send('hello');
@@ -558,9 +560,9 @@ test('a refused attempt does not requeue an entry that another tab is sending wi
     mayTry.value = false;
     return refusal(Code.Unavailable, 'NO_LEADER');
   };
-  // The other tab changes the request id just before this tab's fourth update of the stored entry, which tries to
-  // put the entry back in the queue. The first three updates record that this tab is sending the entry. Two of
-  // them come before the refusal, and one after it.
+  // This tab's first three updates of the stored entry record that it is sending the entry. Two of them come
+  // before the refusal, and one after it. The fourth update tries to put the entry back in the queue. The
+  // other tab changes the request id just before that fourth update.
   const outbox = await sendWithOtherTab(4, (entry) => ({ ...entry, requestId }), mayTry);
   await until(() => outbox.entries.value[0]?.requestId === requestId);
   expect(outbox.entries.value[0]!.state).toBe('sending');

@@ -1,5 +1,5 @@
-// ESLint rules for the imports between the files of src/. Type-only imports count too, because they also
-// decide what a reader must understand first.
+// ESLint rules for the imports between the files of src/. The rules also apply to type-only imports, because
+// a programmer must understand the imported types in order to understand the file that imports them.
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';

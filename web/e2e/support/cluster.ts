@@ -100,8 +100,9 @@ export class Cluster {
     );
   }
 
-  // Makes the proxies drop one response (see loseOneReply() in lossy_proxy.ts). The proxies of all nodes
-  // watch for the request, because the web app may have switched to another node after a slow response.
+  // Makes the proxies drop the response to the next request that contains `needle` (see loseOneReply() in
+  // lossy_proxy.ts). The proxies of all nodes watch for that request, because the web app may have switched
+  // to another node after a slow response.
   loseOneReply(needle: string, options: { hold?: boolean } = {}): LostReply {
     const proxies = this.nodes.flatMap(({ proxy }) => proxy ?? []);
     if (proxies.length === 0) throw new Error('this cluster has no proxies');

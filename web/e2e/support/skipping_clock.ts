@@ -17,8 +17,9 @@ export class SkippingClock {
   constructor() {
     if (!existsSync(kLibrary))
       throw new Error(`${kLibrary} does not exist; build the target parley_fault_preload`);
-    // Start with a skip of 1 ms. While the skip is zero, the library does not intercept waits on the monotonic clock,
-    // so a later skip could not end a wait that has already begun.
+    // Start with the clocks 1 ms ahead. While the total skipped time is zero, the library does not intercept
+    // waits on the monotonic clock. If a wait began in that state, a later skipMinutes() could not end it
+    // early.
     this.control.writeBigInt64LE(1n, kSkippedOffset);
     writeFileSync(this.file, this.control);
   }

@@ -34,9 +34,10 @@ export interface WatchHandler {
   // response.
   onResponse(response: WatchResponse, after: bigint): void;
   onTyping?(notice: TypingNotice): void; // Typing is not in the log, so it has no position.
-  // Called when the missed events can no longer be replayed, or the cluster is a different one. The handler
-  // must reload all its data. The new stream has already started at `position`, so there is no gap between
-  // that data and the stream.
+  // Called when the watch cannot resume from its last position: either the events since then can no longer be
+  // replayed, or the node belongs to a different cluster than before. The handler must reload all its data. A
+  // new stream has already started at `position`, so there is no gap between the reloaded data and that
+  // stream.
   onResync(position: bigint, clusterId: string): void;
   onStreamFailed(node: string, error: AttemptError): void;
   // Called when the watch fails with an error that retrying cannot fix, such as an ended session.
@@ -90,9 +91,9 @@ export class Watch {
         continue;
       }
       if (streamEnd.info && (isSessionEnd(streamEnd) || !isRetryable(streamEnd))) {
-        // The watch ends only if the session is still the one in which this stream started. Otherwise it
-        // continues in the new session. The token is compared again after onEnd(), because the handler may
-        // switch to a session that another tab has stored.
+        // `token` identifies the session in which this stream started. End the watch only if that session is
+        // still the current one. Otherwise open a new stream in the new session. Compare the token again
+        // after onEnd(), because the handler may switch to a session that another tab has stored.
         if (this.caller.token === token) this.handler.onEnd(streamEnd);
         if (this.caller.token === token) return;
         tried.clear();
@@ -119,8 +120,9 @@ export class Watch {
   }
 
   // Reads one stream until it ends, or until kAbortTimeout_ms after it was aborted. The timeout is needed
-  // because some transports ignore the abort signal once the response has started (Node 20's fetch does after
-  // a garbage collection). A hung node would then block the watch forever.
+  // because some transports ignore the abort signal once the response has started. For example, fetch in
+  // Node.js 20 ignores it after a garbage collection. Without the timeout, a cluster node that hangs would
+  // then block the watch forever.
   async #runStream(node: string): Promise<AttemptError | 'resync'> {
     const stream = new AbortController();
     this.stream = stream;

@@ -1,6 +1,7 @@
 // Tracks the outcome of one write across its attempts, and decides whether to retry (rule 6). Once the
-// outcome is unknown, only a response with a log position can settle it. A refusal without a position applies
-// only to that one attempt.
+// outcome is unknown, only a response with a log position can settle it, because such a response is final:
+// every retry with the same request id would get it too. A refusal without a position says only that the
+// refused attempt had no effect. An earlier attempt may still have succeeded.
 import { Code } from '@connectrpc/connect';
 
 import { isFinal, isRefused, isRetryable, serverTime_ms, type AttemptError } from './errors';
@@ -34,8 +35,8 @@ export class WriteProgress {
 
     const clockWasWrong = error.code === Code.FailedPrecondition && serverTime_ms(error) !== undefined;
     if (clockWasWrong) {
-      // This attempt was not executed. A new id is safe only if no earlier attempt has taken effect or still
-      // can.
+      // This attempt was not executed. A new id is safe only if no earlier attempt has taken effect, and none
+      // can take effect later.
       if (this.isUnknown && isAcceptedSoon) return 'again';
       if (this.isUnknown || !this.mayChangeId || this.idWasChanged) return 'stop';
       this.idWasChanged = true;

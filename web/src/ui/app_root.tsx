@@ -108,9 +108,9 @@ function useWindowEvents(): void {
     // code that shows conversations.
     for (const type of ['pointermove', 'pointerdown', 'keydown'])
       document.addEventListener(type, () => void conversationPart.load(), { signal, once: true });
-    // Make the browser warn before the user leaves while files or messages are not yet saved in the outbox.
-    // That includes the moment right after a send, because saving a message and its files takes a little
-    // time.
+    // Make the browser warn the user if leaving the page would lose a draft's attached files, or a message
+    // that is not yet saved in the outbox. A message is unsaved for a moment after the user sends it, because
+    // saving the message and its files takes a little time.
     window.addEventListener(
       'beforeunload',
       (event) => {
@@ -128,8 +128,9 @@ function Shell() {
   const view = useView();
   const { people } = useTeam();
   useEffect(() => pollPresence(people), [people]);
-  // A tab that is not the leader tab gets a new connection object with every heartbeat. Computing `isLive`
-  // keeps the effect below from running each time.
+  // In every tab except the leader tab, `connection` gets a new value with every heartbeat. The effect below
+  // depends on `isLive` instead, which a heartbeat leaves unchanged, so the effect does not run again at
+  // every heartbeat.
   const isLive = useComputed(() => view.app.connection.value.kind === 'live');
   useSignalEffect(() => {
     // The admin status is looked up by account name, so the lookup is repeated when that name changes.
@@ -175,9 +176,10 @@ function Screens() {
   useSignalEffect(() => {
     showInTab(app.session.value.kind === 'signed_in' ? app.totalUnread.value : 0, app.access.chatName.value);
   });
-  // Reset the view only when a session ends, and not whenever nobody is logged in. A link to a room or message that is
-  // opened before logging in then still works after the login. If the session ended with a `notice`, for example
-  // because it expired, the open room or message stays in the URL for the next login.
+  // Reset the view only at the moment when a session ends, and not whenever nobody is logged in. If a user
+  // opens a link to a room or message before logging in, the link therefore survives until after the login.
+  // `notice` is a text for the login screen, for example that the session has expired. If the session ended
+  // with such a text, the open room or message stays in the URL for the next login.
   const wasSignedIn = useRef(false);
   useSignalEffect(() => {
     const now = app.session.value;

@@ -20,8 +20,8 @@ function focusComposer(): void {
 // composer.
 function escape(view: View): void {
   if (document.querySelector('dialog:modal') !== null) return;
-  // No dialog is on screen, but one may have been requested while its code is still being downloaded. Cancel
-  // it, so that it does not open later.
+  // No dialog is on screen, but the user may have requested a dialog whose code is still being downloaded.
+  // Cancel that request, so that the dialog does not open later.
   if ((view.dialog.peek() ?? view.profileCard.peek()) !== null) {
     view.dialog.value = null;
     view.profileCard.value = null;
@@ -40,8 +40,9 @@ function escape(view: View): void {
   focusComposer();
 }
 
-// Returns the conversations in the sidebar's order. A narrow window does not always render the sidebar's list, so the
-// order may lack some conversations. Those come last.
+// Returns the conversations in the sidebar's order. The sidebar records its order in `sidebarOrder` when it
+// renders its list. A narrow window does not always render that list, so `sidebarOrder` may lack some
+// conversations. Those come last.
 function conversationsInSidebarOrder(view: View): ConversationRow[] {
   const places = new Map(view.sidebarOrder.peek().map((key, place) => [key, place]));
   const placeOf = (row: ConversationRow): number => places.get(row.key) ?? places.size;

@@ -130,8 +130,9 @@ export class Profiles implements People {
     });
   }
 
-  // Stores `profile`, unless a version from a later log position than `asOf` is already known. Without
-  // `online`, the known online status is kept. Only responses carry that status; events do not.
+  // Stores `profile`, which was current at the log position `asOf`, unless a version from a later position is
+  // already known. If `online` is undefined, the known online status is kept. Only responses carry that
+  // status; events do not.
   #record(profile: api.Profile, asOf: bigint, online?: boolean): void {
     const entry = this.#entry(profile.accountId);
     const current = entry.profile.peek();

@@ -1,5 +1,6 @@
-// Limits how many jobs run at once, and queues the rest in order. Over HTTP/1.1, a browser opens at most six
-// connections to a node, and file transfers must leave some for messages.
+// Limits how many jobs run at once, and queues the rest in order. The jobs are file transfers. Over HTTP/1.1,
+// a browser opens at most six connections to a node, and the transfers must leave some of those connections
+// free for messages.
 export class ConcurrencyLimiter {
   #running = 0;
   readonly #waiting: (() => void)[] = [];

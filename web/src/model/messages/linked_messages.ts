@@ -9,13 +9,14 @@ import { toOutcome } from '../common/outcomes';
 import type { ListedMessage } from '../contract/activity';
 import { messageLister } from './shown_messages';
 
-// This must exceed the number of links that the views can describe at once. Otherwise the links on screen
-// would keep evicting each other.
+// This must exceed the number of linked messages that the views can show at once. Otherwise the entries for
+// the links on screen would keep evicting each other.
 const kMaxEntries = 4_000;
 
 export class LinkedMessages {
-  // An entry is undefined while it loads or if the message is unavailable. It becomes null when it is dropped,
-  // which makes the views that show it request the message again.
+  // An entry's signal holds undefined while the message is loading, or if the message is unavailable. When
+  // the cache drops an entry, it sets the signal to null. The views that show the message then render again,
+  // and request the message again.
   readonly #entries = new Map<bigint, Signal<ListedMessage | undefined | null>>();
   readonly #listed: (message: Message) => ListedMessage;
   readonly #caller: FailoverCaller;

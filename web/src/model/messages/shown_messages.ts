@@ -13,8 +13,9 @@ import type { OutboxEntry } from '../storage/store';
 
 // The timeline in which the messages are shown.
 export interface ShownIn {
-  // The outbox remembers two things about each message that was sent from this browser: the key under which
-  // the message was rendered before it was confirmed, and its files.
+  // The outbox remembers two things about each message that was sent from this browser. `keys` has the key
+  // under which the message was rendered before it was confirmed, so that the confirmed message keeps that
+  // key. `files` has the message's files, because the response to a send does not list them.
   readonly outbox: Pick<Outbox, 'keys' | 'files'>;
   readonly threadId: bigint | undefined;
   readonly readUpTo: () => bigint; // The read position in the room or the thread.
@@ -49,9 +50,9 @@ export class ShownMessages {
   isUnread(message: Message): boolean {
     if (message.senderId === this.#account) return false;
     if (message.roomId !== 0n) return message.id > (this.#timeline?.readUpTo() ?? kMaxPosition);
-    // When a thread of a direct conversation is open, its first message is never shown as unread there. The
-    // thread's timeline could not clear that mark, because only the conversation's own timeline marks that
-    // message as read.
+    // In a direct conversation, an open thread never shows its first message as unread. Only the
+    // conversation's own timeline marks that message as read, so reading the thread would leave the message
+    // unread.
     return message.recipientId === this.#account && !message.read && message.id !== this.#timeline?.threadId;
   }
 

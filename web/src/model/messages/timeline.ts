@@ -164,8 +164,8 @@ export class ConversationTimeline implements Timeline {
         if (!this.start.peek()) this.start.value = this.#moveToStart();
         if (this.#unreadRange === 'wanted') this.#unreadRange = 'loaded';
       },
-      // The first load may have stopped before the first unread message. If the older page has unread
-      // messages, move the "New messages" divider up to the first of them.
+      // The first load may not have reached back as far as the oldest unread message. If the older page has
+      // unread messages, move the "New messages" divider up to the first of them.
       onOlderPage: (older) => {
         if (this.firstUnreadKey.peek() !== null) this.#reading.moveDivider(older);
       },
@@ -202,7 +202,7 @@ export class ConversationTimeline implements Timeline {
   }
 
   // Returns the extra fields for the outbox entry of a message that is being sent. OpenThread overrides this
-  // to add the fields that place the message in its thread. A conversation has none.
+  // to add the fields that place the message in its thread. A message outside a thread needs no extra fields.
   protected takeThreadFields(): EntryExtras {
     return {};
   }

@@ -1,5 +1,5 @@
-// The header of the Activity and Saved screens. In a narrow window, the selected tab above the screen already
-// shows its name, so only screen readers get the title.
+// The header of the Activity and Saved screens. In a narrow window, the selected tab above the header already
+// says "Activity" or "Saved". The title is then hidden, except from screen readers.
 import type { ComponentChildren } from 'preact';
 import { PaneHeader } from '../controls/pane_header';
 import { useView } from '../state/view_state';

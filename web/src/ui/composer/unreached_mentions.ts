@@ -32,8 +32,8 @@ async function accountMeantBy(
 }
 
 // Finds out which of the names typed after an "@" would notify nobody, and why. `room` is undefined in a
-// direct conversation. `memberNames` lists everyone in the conversation. Only the first kMostLookups of the
-// other names are looked up.
+// direct conversation. `memberNames` lists everyone in the conversation. Typed names that are not in
+// `memberNames` are looked up in the cluster, but only the first kMostLookups of them.
 export async function findUnreachedMentions(
   typedNames: readonly string[],
   room: Pick<Room, 'owner' | 'group'> | undefined,

@@ -131,8 +131,8 @@ function WithMentions({
   readonly mentions: Mentions;
 }) {
   const view = useView();
-  // Load the mentioned users' profiles, unless the only mention is @here. That may reach hundreds of users,
-  // and the profiles are needed only to render mentions by name.
+  // Load the mentioned users' profiles, unless the only mention is @here. @here may mention hundreds of
+  // users, and a profile is needed only to render a mention of a user's name.
   const isOnlyHere =
     mentions?.here && mentionsIn(nodes).every((typed) => namesMeantBy(typed).includes('here'));
   const people = useProfiles(isOnlyHere ? [] : (mentions?.ids ?? []));
@@ -156,8 +156,9 @@ export function MarkdownRenderer({
   return <>{renderNodes(nodes, { described: [] })}</>;
 }
 
-// Returns false while the Markdown parser is loading and one of the messages needs it. A list waits for this
-// before it shows its messages, so that they do not change their size when the parser arrives.
+// Returns false while the Markdown parser is loading and one of the messages needs it. A list shows its
+// messages only once this returns true, so that the messages do not change their size when the parser
+// arrives.
 export function useMarkdownReady(messages: readonly { readonly body: string }[]): boolean {
   if (markdownParser.peek() || !messages.some(({ body }) => needsParser(body))) return true;
   return markdownParser.value !== undefined || markdownParser.hasFailed;

@@ -95,7 +95,8 @@ export function actionsFor(view: View, team: Team, timeline: Timeline) {
     openThread: ({ id = 0n, threadId = id }: ShownMessage) => view.openThread(threadId),
     showInThread: ({ id = 0n, threadId = id }: ShownMessage) => view.openThread(threadId, id),
     // Jumps to a quoted message. If the message is not in this list, its location is looked up first, because
-    // it may be in a thread, or outside this thread.
+    // it may belong to another list. For example, a message in the conversation can quote a reply in a
+    // thread, and the reverse.
     jump: (id: bigint) => {
       const jumpHere = (): void => {
         batch(() => {

@@ -1,6 +1,6 @@
 // Chooses which of a timeline's messages are in the DOM. The list starts with about one screen of messages,
-// and adds the others in small steps, so that neither opening a conversation nor loading a page blocks the
-// browser for long.
+// and adds the others in small steps, so that neither opening a conversation nor loading more messages blocks
+// the browser for long.
 
 export interface Range {
   readonly first: number;
@@ -65,8 +65,8 @@ export class RenderedRange<Item extends Keyed> {
   include(index: number, screenful: number): void {
     const wanted = rangeAround(index, this.messages_.length, screenful);
     const { first, last } = this.range_;
-    // Extend the current range if the wanted range is near it. Otherwise replace it, to avoid rendering all
-    // the messages in between.
+    // If the two ranges are close, extend the current range to include the wanted range. Otherwise use only
+    // the wanted range, to avoid rendering all the messages in between.
     const isFar = first - wanted.first > screenful || wanted.last - last > screenful;
     this.#set(isFar ? wanted : { first: Math.min(first, wanted.first), last: Math.max(last, wanted.last) });
   }

@@ -12,8 +12,9 @@ export interface Anchor {
   readonly top: number;
 }
 
-// Returns all visible items as anchors, starting with the topmost one that is not cut off at the top. If that
-// item is deleted, the next one serves as the anchor.
+// Returns all visible items as possible anchors, in order of preference. The first is the topmost item that
+// is not cut off at the top. scrollCorrection() keeps that item in place, or uses the next anchor if that
+// item has been deleted.
 export function anchorsOf(positions: readonly ItemPosition[], viewportHeight: number): Anchor[] {
   const visible = positions.filter((item) => item.bottom > 0 && item.top < viewportHeight);
   const whole = visible.filter((item) => item.top >= 0);

@@ -86,8 +86,9 @@ export function RoomPreview({ peer }: { readonly peer: Peer }) {
   useEffect(() => {
     if (found?.ok) view.setConversationId(found.value.id, `#${found.value.name}`);
   }, [found]);
-  // A member also gets this component if the link has only the room's name. Show "Loading…" instead of the
-  // preview until the effect above has set the room's id, which opens the conversation.
+  // This component is also rendered for a member of the room, if the URL has the room's name but not its id.
+  // Show "Loading…" instead of the preview until the effect above has set the room's id, which opens the
+  // conversation.
   const isMember = found?.ok && view.app.conversations.value.some(({ id }) => id === found.value.id);
   if (found?.ok && !isMember) return <Preview room={found.value} />;
   return (

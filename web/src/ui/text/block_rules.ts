@@ -53,8 +53,8 @@ function hasNeighboringItem(state: StateBlock, start: number, step: 1 | -1, limi
   return false;
 }
 
-// A list that is not inside another list needs at least two items, because a single one is more often a date,
-// a signature or a line of a diff.
+// A list that is not inside another list needs at least two items, because a single line that looks like an
+// item is more often a date ("3. May"), a signature ("- Ann") or a line of a diff.
 const listOfSeveral: RuleBlock = (state, start, limit, silent) =>
   kItem.test(contentOf(state, start)) &&
   mayOpenContainer(state, start) &&
