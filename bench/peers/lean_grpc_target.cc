@@ -35,8 +35,9 @@ class LeanGrpcTarget final : public Target {
     connections_[client % connections_.size()].start_call(calls_[client], encoded_request_);
   }
 
-  // Returns all queued results before it uses the sockets again. The caller starts a new call for each
-  // result, and those calls then share one write on each connection.
+  // Returns one result at a time, and uses the sockets only when no result is queued. The caller starts a new
+  // gRPC call for each result. Those gRPC calls accumulate until the queue is empty, and are then sent with
+  // one write on each connection.
   [[nodiscard]] std::optional<OperationResult> wait_for_result(
       std::chrono::steady_clock::time_point until) override {
     while (true) {

@@ -19,8 +19,8 @@ namespace parley::backup_repository {
 struct Ownership {
   base::ClusterId cluster_id;
   std::vector<base::ClusterId> predecessors;  // The clusters from whose backups this cluster was restored.
-  // When this cluster began to make backups. A predecessor that has made a backup since then is still
-  // running, so its backups are left alone.
+  // The time at which this cluster began to make backups. A predecessor that has made a backup since then is
+  // still running, so this cluster does not prune that predecessor's backups.
   std::int64_t since_unix_s = 0;
 };
 
@@ -46,10 +46,10 @@ struct PruneResult {
     const std::optional<std::string>& verified_name,
     PredecessorProtection protection = PredecessorProtection::all_backups);
 
-// Deletes the data objects that no manifest needs, and returns their total size in bytes. These include the
-// objects of an interrupted backup, which the next backup would otherwise reuse. Fails with ErrorKind::busy
-// while another cluster holds a repository lock. Also fails if a manifest or an index is lost, because it is
-// then unknown which objects are in use.
+// Deletes the data objects that no manifest needs, and returns their total size in bytes. An interrupted
+// backup has no manifest, so its objects are deleted too, and the next backup cannot reuse them. Fails with
+// ErrorKind::busy while another cluster holds a repository lock. Also fails if a manifest or an index is
+// lost, because it is then unknown which objects are in use.
 [[nodiscard]] Result<std::uint64_t> collect_garbage(const Repository& repository, const LockOwner& owner,
                                                     std::size_t max_ids_in_memory = kMaxIdsInMemory);
 

@@ -26,8 +26,9 @@ namespace parley::backup_repository {
 enum class LockKind : std::uint8_t { write, collect };
 
 struct LockOwner {
-  // The cluster that takes the lock. Only the node with the backup lease works on a cluster's backups, so any
-  // other lock with the same cluster id counts as abandoned.
+  // The cluster that takes the lock. Within a cluster, only the node that holds the backup lease takes a
+  // lock. Any other lock with the same cluster id is therefore left over from earlier work, and acquire()
+  // deletes it as abandoned.
   base::ClusterId cluster_id;
   std::function<std::int64_t()> now_unix_s;
 };

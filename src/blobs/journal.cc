@@ -150,8 +150,8 @@ wal::DiskResult<void> Journal::replay() {
     return success_if_missing(file.error());
   }
   file_ = *std::move(file);
-  // Sync the journal, because the process may have ended between an append's write and its sync. A failure is
-  // ignored, because all acknowledged records are already synced.
+  // Sync the journal, because the previous process run may have ended between an append's write and its sync.
+  // A failure is ignored, because all acknowledged records are already synced.
   std::ignore = file_->sync_data();
   const auto size_bytes = file_->size_bytes();
   const auto content = size_bytes ? file_->read_at(0, std::min(*size_bytes, 2 * kMaxJournalBytes))
@@ -163,8 +163,8 @@ wal::DiskResult<void> Journal::replay() {
   std::string_view records = *content;
   while (const auto blob = take_record(records)) {
     if (!is_intact(*blob)) {
-      // Skip a damaged record. One cause is a crash during an append, whose batch was then never
-      // acknowledged.
+      // Skip a damaged record. One possible cause is a crash during an append. In that case the record was
+      // never acknowledged, so skipping it is safe.
       continue;
     }
     hashes_.push_back(blob->hash);
@@ -182,8 +182,9 @@ wal::DiskResult<void> Journal::replay() {
 
 wal::DiskResult<void> Journal::sync_blob_files() {
   if (hashes_.size() >= kMinBlobsForFileSystemSync) {
-    // syncfs() reports every write error since the journal file was opened. The blobs' files were written
-    // after that, so a successful result covers all of them.
+    // syncfs() reports every write error on the file system since its file descriptor was opened. Here that
+    // descriptor is the journal file's. The blobs' files were written after the journal file was opened, so a
+    // successful result covers all of them.
     const auto is_synced = file_->sync_file_system();
     if (!is_synced) {
       return std::unexpected(is_synced.error());

@@ -60,7 +60,7 @@ inline constexpr const char* kFileStoreSubject = "file-store";
 [[nodiscard]] bool is_task_subject(std::string_view subject);
 
 // Returns true if the current phase of the CA rotation has lasted more than two minutes, which is far longer
-// than it takes when all nodes are running.
+// than a phase takes when all nodes are running.
 [[nodiscard]] bool is_stuck(const RotationState& rotation, std::int64_t now_unix_s);
 
 }  // namespace parley::health

@@ -119,8 +119,9 @@ bool ClusterProbe::has_majority() const {
   const auto has_quorum = [&](const std::vector<raft::Member>& voters) {
     return voters.empty() || 2 * std::ranges::count_if(voters, is_available) > std::ssize(voters);
   };
-  // A member that accepts writes proves that a majority is running. Counting voters is only the fallback,
-  // because the configuration may have changed since this node stopped.
+  // A member that accepts writes proves that a majority is running. Counting the reachable voters is only the
+  // fallback. It relies on the configuration in this node's log, and the cluster's configuration may have
+  // changed since this node stopped.
   return std::ranges::any_of(others, &ProbedMember::accepts_writes) ||
          (std::ranges::any_of(others, &ProbedMember::is_reachable) && has_quorum(configuration.voters) &&
           has_quorum(configuration.outgoing_voters));

@@ -43,8 +43,8 @@ int DirectWriter::write(const base::FileDescriptor& file, std::uint64_t offset_b
 // Direct I/O writes whole blocks, so a write that starts inside a block must write the block's earlier bytes
 // again. This function puts those bytes, the first `head_bytes` of the block at offset `at`, at the start of
 // the buffer. If the previous write ended in the same block, the buffer still holds them. Otherwise they are
-// read from the file. In either case the buffer's copy of the block stops counting as cached, because the
-// coming write may fail.
+// read from the file. In either case this function clears `cached_block_offset_`, because the buffer may no
+// longer match the file if the coming write fails. write() sets that field again after a success.
 int DirectWriter::load_first_block(const base::FileDescriptor& file, std::uint64_t at,
                                    std::size_t head_bytes) {
   const bool is_cached = std::exchange(cached_block_offset_, std::nullopt) == at;

@@ -1,5 +1,5 @@
 // A Contact is the address at which the operator of a push service can reach the sender of the pushes. VAPID
-// tokens carry it in their claim `sub`. Every object is valid and immutable.
+// tokens carry it in their claim `sub`. A Contact always holds a valid address, and is immutable.
 #pragma once
 
 #include <cstddef>

@@ -240,8 +240,9 @@ TEST_F(Retry, J16_ClientsRecoverAfterLeaderClockWasAYearAhead) {
       << "clients with correct clocks are unaffected";
   EXPECT_TRUE(harness.read().session(ada.session)->has_value());
   // After an idle day, all stored results are forgotten, including that of the first send, whose request id
-  // contains a time a year ahead. A new request id with the correct time is older than that forgotten id, so
-  // it counts as forgotten too.
+  // contains a time a year ahead. The state machine treats every id up to the highest forgotten id as
+  // forgotten. A new request id with the correct time is lower than the first send's id, so the new id is
+  // refused.
   harness.timestamp().cluster_time_ms += base::kStoredResultLifetime_ms;
   (void)harness.apply(Tick{});
   (void)harness.sweep_all();

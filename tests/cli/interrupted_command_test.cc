@@ -90,7 +90,7 @@ TEST_F(CliInterruption, InterruptedReadTerminatesByTheSignal) {
 }
 
 // nohup starts its command with SIGHUP ignored, and a shell ignores SIGINT for background jobs. The CLI must
-// not install a handler for such a signal.
+// not install a handler for a signal that is already ignored when the CLI starts.
 TEST_F(CliInterruption, IgnoredSignalStaysIgnored) {
   ann_.cli().set_wrapper({"/bin/sh", "-c", R"(trap '' HUP; exec "$@")", "sh"});
   const auto result = interrupt({"inbox", "--timeout", "2"}, SIGHUP);

@@ -130,9 +130,10 @@ TEST_F(DiskFaultSuite, J02_FailedSyncOnLeaderLosesNothing) {
   }
 }
 
-// The stalled leader has sent an entry but not stored it. The followers commit the entry, but the leader must
-// not apply it, because its own log lacks it (rule 3). After a power failure, the old leader restarts without
-// the entry and receives it from the others.
+// The leader's log sync stalls, so the leader sends an entry to the followers but does not store it. The two
+// followers are a majority, so the entry is committed. The leader must still not apply the entry, because the
+// entry is not synced to the leader's own log (rule 3). After a power failure, the old leader restarts
+// without the entry and receives it from the others.
 TEST_F(DiskFaultSuite, J03_LeaderAppliesOnlyEntriesItHasStored) {
   const int leader = cluster_.wait_for_leader();
   sign_up_ann();
@@ -263,8 +264,8 @@ class FullDiskSuite : public ::testing::Test {
   int leader_ = 0;
 };
 
-// The leader's disk fills up completely. The node must keep running and hand over, and its log must wait for
-// free space.
+// The leader's disk fills up completely. The node must keep running, hand over leadership, and pause its log
+// writes until the disk has free space again.
 TEST_F(FullDiskSuite, F01_NodeWithFullDiskWaitsForFreeSpaceAndCatchesUp) {
   constexpr int kLargeMessages = 600;  // More large messages than fit into the log's preallocated space.
   const int full = leader_;

@@ -155,8 +155,8 @@ TEST_P(WrongClockSuite, J16_ToleratesLeaderClockJumpingAndReturning) {
   ASSERT_NO_FATAL_FAILURE(sign_up_ann());
   faults(leader).set_wall_offset(GetParam());
   ASSERT_NO_FATAL_FAILURE(expect_clients_unaffected());
-  // Replace the leader, to check that it has not written its wrong time to the log. The next leader continues
-  // from the time that it finds there.
+  // Check that the leader has not written its wrong time to the log. A new leader continues from the time in
+  // the log, so replacing the leader would expose such a mistake.
   cluster_.stop(leader, SIGKILL);
   const int next = cluster_.wait_for_leader_among(cluster_.all_but(leader));
   cluster_.start(leader);

@@ -126,8 +126,8 @@ Result<void> S3Store::list(const std::string& prefix, const ObjectVisitor& visit
     const auto body = send(make_request("GET", query), prefix, stop);
     if (!body) {
       // A data-loss error normally means that a single object is missing or damaged, and some callers
-      // continue after one. They must not continue after a failed listing, so report that as an ordinary
-      // failure.
+      // continue after such an error. Callers must not continue after a failed listing, so return an ordinary
+      // error instead.
       return body.error().is_data_loss() ? fail("cannot list " + location() + ": " + body.error().message)
                                          : std::unexpected(body.error());
     }

@@ -1,7 +1,7 @@
 // The commands that import the history of another chat (docs/import-design.md). Only the operator can propose
 // them. They have no request ids. Instead, a command with an import key (chat/model/import_types.h) does not
-// create anything if that key is already stored, so it is safe to repeat. chat/commands/command.h explains
-// the parts of a command.
+// create anything if that key is already stored, so the command is safe to repeat. chat/commands/command.h
+// explains the parts of a command.
 #pragma once
 
 #include <algorithm>
@@ -32,7 +32,7 @@ struct StartImport {
 };
 
 // Creates an account without a password, or links a person of the source chat to an existing account. The
-// result names the account.
+// result contains the account's id.
 struct ImportAccount {
   static constexpr std::uint32_t kNumber = 61;
   static constexpr StateFormat kSinceFormat = StateFormat::eighth;

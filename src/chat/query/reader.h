@@ -1,9 +1,9 @@
 // Reader answers queries from a read-only connection to the state.
 //
-// All queries between begin() and end() see the same read snapshot, so a caller's token is checked against
-// the same state as the data that it reads (rule 4). Only one thread may use a Reader at a time. A snapshot
-// keeps SQLite from restarting its WAL, so it must be brief. The longest query is a search, which has a time
-// limit of 2 seconds for each page.
+// All queries between begin() and end() see the same read snapshot, so the check of a caller's token and the
+// caller's queries use the same state (rule 4). Only one thread may use a Reader at a time. An open read
+// snapshot keeps SQLite from restarting its WAL, so end() must follow soon after begin(). The longest query
+// is a search, which has a time limit of 2 seconds for each page.
 #pragma once
 
 #include <cstdint>
@@ -313,8 +313,8 @@ class Reader {
   // resync.
   [[nodiscard]] base::Result<std::optional<Replay>> events_between(Position after, Position until,
                                                                    std::size_t limit);
-  // Like events_between(), but for a single account. Returns at most `limit` events, oldest first. Fewer than
-  // `limit` events means that the snapshot has no more.
+  // Like events_between(), but for a single account. Returns at most `limit` events, oldest first. If the
+  // result has fewer than `limit` events, the current read snapshot has no further events for the account.
   [[nodiscard]] base::Result<std::optional<std::vector<SharedEvent>>> account_events_after(AccountId account,
                                                                                            Position after,
                                                                                            std::size_t limit);

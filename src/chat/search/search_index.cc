@@ -31,7 +31,8 @@ constexpr const char* kIndexVersion = "5 ";
 constexpr std::size_t kRowsPerFetch = 100;
 constexpr std::size_t kBytesPerStep = 512UL * 1024;
 // One call of advance() stops after about kBytesPerStep bytes of work. Finding out that a message's index
-// entry is unchanged is slow (one query per term), so each byte of such an entry counts this many times.
+// entry is unchanged is slow (one query per term), so each byte of such an entry is counted as
+// kUnchangedEntryWeight bytes of work.
 constexpr std::size_t kUnchangedEntryWeight = 32;
 constexpr std::size_t kRowsPerClear = 1'000;
 // A candidate is a message that the index returns. One page of search results ends after this many candidates
@@ -123,7 +124,7 @@ base::Result<Tags> sender_tags(Store& store, AccountId caller, const std::string
 }
 
 // Returns the caller's room whose name differs from `name` only in quotation marks, or none. This is needed
-// because parse_search() can remove unescaped quotation marks from the value of in:.
+// because parse_search() can remove unescaped quotation marks from the room name in a search's `in:` filter.
 RoomId find_room_ignoring_quotes(Store& store, AccountId caller, std::string_view name) {
   const auto key_of = [](std::string_view text) {
     return check_room_name(without_quotation_marks(text)).value_or(NormalizedName()).key;
@@ -168,9 +169,9 @@ base::Result<Tags> conversation_tags(Store& store, AccountId caller, const std::
 struct FtsQueries {
   FtsQuery exact;  // Includes the filter for the conversations to search.
   // The same query without the filter for the caller's conversations. Each conversation in that filter costs
-  // time, so this query is faster, and a search tries it first. It also matches messages that the caller
-  // cannot see, so it suffices only if there are few matches or the caller can see most of them. Nullopt if
-  // only `exact` can be used.
+  // time, so this query is faster, and a search tries it first. But this query also matches messages that the
+  // caller cannot see, and those matches count towards kMaxUnscopedCandidates. If the search reaches that
+  // limit, it continues with `exact`. Nullopt if only `exact` can be used.
   std::optional<FtsQuery> unscoped;
 };
 
@@ -540,7 +541,8 @@ base::Result<T> SearchIndex::catching_errors(auto work) {
 }
 
 // Opens the index if necessary, and then runs `work`. If load_progress() finds that the index cannot be
-// brought up to date with the state, first replaces it with an empty index.
+// brought up to date with the state, this function replaces the index with an empty one before it runs
+// `work`.
 template <class T>
 base::Result<T> SearchIndex::with_file(Reader& reader, auto work) {
   return catching_errors<T>([&]() -> base::Result<T> {
@@ -619,7 +621,8 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
   const auto collect_hits = [&](const FtsQuery& fts_query, std::size_t max_rows) {
     bool has_more = false;
     // Records that the search has covered all ids from `id` upwards, and returns whether time remains. Only
-    // this function checks the deadline, so a page that runs out of time has always made some progress.
+    // this function checks the deadline, and it lowers `below` first. So a page that runs out of time has
+    // always made some progress.
     const auto continue_below = [&](MessageId id) {
       below = id;
       has_more = std::chrono::steady_clock::now() >= deadline;

@@ -21,8 +21,9 @@ inline constexpr std::size_t kFrameHeaderBytes = 24;
 // The methods return a SQLite result code. After an error, the buffer is empty.
 class WalWriteBuffer {
  public:
-  // Writes `bytes` at offset `at` of `file`, or buffers them. Use this only while SQLite is committing,
-  // because this method relies on the commit's last WAL frame to flush the buffer.
+  // Writes `bytes` at offset `at` of `file`, or buffers them. Use this only while SQLite is committing. The
+  // method flushes the buffer when it receives the header of the commit's last WAL frame. Outside a commit no
+  // such frame follows, so bytes could stay in the buffer.
   [[nodiscard]] int write(sqlite3_file& file, std::size_t at, std::string_view bytes);
   // Must be called before `file` is read, or written in any other way.
   [[nodiscard]] int flush(sqlite3_file& file);

@@ -13,8 +13,9 @@ namespace {
 constexpr std::size_t kBenchAccounts = 4;
 // The deletion of the temporary accounts gives up after all servers have refused connections for this long.
 constexpr std::chrono::milliseconds kCleanupUnreachableTimeout{1'000};
-// Signals are ignored for this long after the deletion of the temporary accounts starts. By then the user has
-// seen the progress line, so a further Ctrl-C is deliberate.
+// Signals are ignored for this long after the deletion of the temporary accounts starts, so that the second
+// of two quick Ctrl-C presses does not cancel the deletion. After this time the user has seen the deletion's
+// progress line, so a further Ctrl-C is deliberate.
 constexpr std::chrono::milliseconds kIgnoreSignalsFor{2'000};
 
 client::ClientOptions without_session(client::ClientOptions options) {

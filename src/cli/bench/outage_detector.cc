@@ -14,8 +14,9 @@ using std::chrono::system_clock;
 
 // This long after a gap or a change of leader, every responding node is assumed to know the current leader.
 constexpr milliseconds kSettleTime{500};
-// A follower may still report the old leader shortly after the new one has taken over. Gaps this close to a
-// change of leader are therefore attributed to it.
+// A follower may still report the old leader shortly after the new one has taken over, so the observed time
+// of a change of leader is imprecise. A gap that is within this time of a change is therefore attributed to
+// that change.
 constexpr milliseconds kLeaderReportLag{200};
 constexpr std::chrono::seconds kGapRetention{10};
 
@@ -29,9 +30,9 @@ void OutageDetector::add(const std::vector<load::Gap>& gaps) {
   gaps_.insert(gaps_.end(), gaps.begin(), gaps.end());
 }
 
-// Returns the outage that belongs to the change of leader in `change_`, and clears `change_`. Of the gaps
-// that overlap the change, give or take kLeaderReportLag, the longest becomes the outage's gap. The others
-// are dropped, because they are parts of the same outage.
+// Returns the outage that belongs to the change of leader in `change_`, and clears `change_`. A gap belongs
+// to the change if it overlaps the change or is within kLeaderReportLag of it. The longest such gap becomes
+// the outage's gap. The shorter ones are dropped, because they are parts of the same outage.
 Outage OutageDetector::take_change() {
   Outage outage{.gap = {.from = change_->to, .to = change_->to},
                 .leader_before = change_->leader_before,
@@ -63,8 +64,8 @@ std::vector<Outage> OutageDetector::take_completed(const std::optional<load::Lea
   leader_ = latest;
   if (change_) {
     if (change_->to + kSettleTime > latest->requested_at || open_gap.length() >= min_gap_) {
-      // The gap that belongs to the change of leader may not have ended yet, so a later call reports the
-      // outage.
+      // The gap that belongs to the change of leader may not have ended yet, so leave the outage for a later
+      // call of this method.
       return outages;
     }
     outages.push_back(take_change());

@@ -352,8 +352,8 @@ void add_ids_to_error(client::WriteOutcome<Response>& outcome, const MessageIdsO
   }
 }
 
-// Prints the ids that the write affected. If it skipped some of the requested ids, lists those on standard
-// error.
+// Prints the ids that the write affected. If the write skipped some of the requested ids, this function also
+// prints the skipped ids on standard error.
 template <class Response>
 void print_affected_ids(const Response& response, const MessageIdsOptions& options, const char* label,
                         const char* not_found_text) {

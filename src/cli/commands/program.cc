@@ -100,7 +100,8 @@ ExitCode report_usage_error(const args::ParsedCommandLine& parsed, bool as_json)
 }
 
 // Decides whether the command needs the user's profile. An operator's commands do not, because they need no
-// login. They must also work from cron or as the service's user, where there is no readable HOME.
+// login. These commands must also work from cron or as the system user that runs parleyd. There, the HOME
+// folder, which normally holds the profile, may be missing or unreadable.
 ProfileUse profile_use(const args::ParsedCommandLine& parsed) {
   const auto data = parsed.option_values.find("--data");
   const bool has_data = data != parsed.option_values.end() && !data->second.empty();

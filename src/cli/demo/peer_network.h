@@ -1,5 +1,5 @@
-// PeerNetwork is the interface to the network between the demo's nodes, which can cut a node off from its
-// peers. PeerProxies and NamespaceNetwork implement it.
+// PeerNetwork is the interface to the network between the demo's nodes. The demo uses this interface to cut a
+// node off from its peers. PeerProxies and NamespaceNetwork implement the interface.
 //
 // Used only on the main thread.
 #pragma once

@@ -61,8 +61,9 @@ class Exchange {
   virtual void respond(Response response) = 0;
   virtual void begin_stream(StreamStart start) = 0;
 
-  // Takes ownership of the handle of the stream's producer. The handle is destroyed when the stream ends or
-  // the client disconnects. Must be called after begin_stream().
+  // Takes ownership of `handle`, which keeps the service's side of the stream open. The Exchange destroys the
+  // handle when the stream ends or the client disconnects, and the service then stops sending. Must be called
+  // after begin_stream().
   virtual void set_stream_handle(std::unique_ptr<service::StreamHandle> handle) = 0;
   // Notifies the connection that the stream's outbox has new messages or has finished.
   virtual void wake() = 0;

@@ -34,7 +34,7 @@ const prometheus::Histogram::BucketBoundaries kDurationBuckets_s = {
 
 double seconds(std::chrono::nanoseconds time) { return std::chrono::duration<double>(time).count(); }
 
-// Collects the values that are sampled for one scrape into Prometheus metric families. Samples with the same
+// Collects the samples for one scrape, and groups them into Prometheus metric families. Samples with the same
 // name must be added consecutively.
 class MetricSamples {
  public:

@@ -16,8 +16,9 @@ struct ListeningSockets {
   std::uint16_t port = 0;                                          // The same for all descriptors.
 };
 
-// Listens on each IP address of `address.host`. Skips one that this machine lacks (often IPv6), provided that
-// another works. If the port is 0, the system chooses the port. The error says why listening failed.
+// Listens on each IP address of `address.host`. Skips an IP address that this machine does not have (often an
+// IPv6 address), provided that listening succeeds on another address. If the port is 0, the system chooses
+// the port. The error says why listening failed.
 [[nodiscard]] std::expected<ListeningSockets, std::string> open_listening_sockets(
     boost::asio::io_context& context, const base::Address& address);
 

@@ -30,8 +30,9 @@ class OutboundPeerConnection final : public PeerWire::Owner,
 
   [[nodiscard]] const std::string& address() const { return address_; }
   void start();
-  // Sends the messages in the link's queue until the wire is full. Does nothing before the peer's Hello has
-  // arrived, after finish(), or on a replacement before take_over().
+  // Sends the messages in the link's queue until the wire's send queue is full. Does nothing before the
+  // peer's Hello has arrived, or after finish(). On a connection from create_replacement(), it also does
+  // nothing before take_over().
   void send_queued();
   // Sends this node's Hello again after a change. If the handshake is still in progress, sending is postponed
   // until the peer's Hello has arrived.

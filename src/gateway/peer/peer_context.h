@@ -45,7 +45,8 @@ struct PeerContext {
   [[nodiscard]] bool is_retired_ca(const std::string& fingerprint) const;
   // Decides whether to accept a peer's Hello, on an incoming or an outgoing connection. Returns the reason if
   // the peer is rejected. During a CA rotation, a peer that has no cluster id and is not in `members` is
-  // always rejected. Otherwise `handler` decides.
+  // always rejected, because such a peer is a new node, which would not have the new CA. In all other cases
+  // `handler` decides.
   [[nodiscard]] std::expected<void, std::string> admit(const node::Hello& peer) const;
   // These log a line unless it is in `logged_lines`, which is cleared when it grows too large.
   void warn_once(const std::string& message) { log_once({.text = message}); }

@@ -92,8 +92,8 @@ Result<std::vector<PersonId>> MemberWriter::not_yet_added(const std::vector<Pers
       people.push_back(candidates[index]);
     }
   }
-  // Put the owners first. If the first ImportMembers command had no owner, the state machine would appoint
-  // one.
+  // Put the owners first, because write() may split this list across several ImportMembers commands. If the
+  // first command left the room without an owner, the state machine would make some other member an owner.
   std::ranges::sort(people, {}, [this](PersonId person) {
     return std::pair(!conversation_.owners.contains(person), person);
   });

@@ -1,5 +1,6 @@
-// Decides whether a node is ready. A ready node can serve clients, and an operator who restarts nodes one by
-// one may go on to the next. /readyz and the gRPC health service report the result.
+// Decides whether a node is ready. A ready node can serve clients. An operator who restarts nodes one by one
+// may restart the next node once the previous node is ready. /readyz and the gRPC health service report the
+// result.
 #pragma once
 
 #include <string>

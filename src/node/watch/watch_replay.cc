@@ -127,9 +127,10 @@ void WatchHub::on_session_checked(const SessionCheck& checked) {
 // watch's cursor is the position up to which it has received events.
 //
 // Watches share one scan, which runs page by page from the oldest cursor up to the start of the ring, and
-// serves every watch whose cursor it has not passed yet. A watch that arrives with an older cursor waits for
-// the next scan, so that new arrivals cannot keep a scan from finishing. A watch that is too far behind for a
-// scan to pay off is replayed individually.
+// serves every watch whose cursor it has not passed yet. If the scan has already passed a new watch's cursor,
+// that watch waits for the next scan, so that new watches cannot keep a scan from finishing. A scan reads the
+// rows of all accounts, so for a watch that is far behind, it can be cheaper to read only that account's
+// rows. Such a watch is replayed individually (see replay_plan.h).
 void WatchHub::start_replays() {
   std::erase_if(to_replay_, [this](const WatchPtr& watch) {
     if (watch->stage == WatchStage::to_replay && watch->is_cancelled) {

@@ -1,8 +1,9 @@
 // CaRotation replaces the cluster's CA while the cluster keeps working (docs/operate/rotate-ca.md).
 //
-// start() creates the new CA and offers it to every member (see ca_offer.h). It writes the rotation record
-// only when all members have stored the offer. The new key is never sent again, so a machine that later uses
-// the old key to impersonate a member cannot obtain the new key.
+// start() creates the new CA and offers it, including its private key, to every member (see ca_offer.h). Only
+// when all members have stored the offer does start() write the rotation record, a cluster record that holds
+// the rotation's progress. The new CA's key is never sent again, so a machine that later uses the old CA's
+// key to impersonate a member cannot obtain the new key.
 //
 // The rotation then has three phases: the nodes trust the new CA, switch to it, and stop trusting the old CA.
 // Each node's task performs the phase that the record names, and adds the node to the record. The leader
@@ -55,8 +56,8 @@ class CaRotation final : public Task {
   CaRotation(ClusterAccess& cluster, CaRotationSettings settings);
 
   // These implement StartCaRotation and GetCaRotation. Both fail with NO_TLS if the node has no CA. start()
-  // begins a rotation, or joins the one that is in progress. In both cases, the rotation ends with a CA whose
-  // key is unknown to every node that was removed before the call.
+  // begins a rotation, or joins the one that is in progress. Whether start() begins or joins it, the rotation
+  // ends with a CA whose key is unknown to every node that was removed before the call.
   [[nodiscard]] base::Result<RotationStatus> start();
   [[nodiscard]] base::Result<RotationStatus> status(node::ReadMode mode = node::ReadMode::linearizable) const;
 

@@ -49,8 +49,8 @@ class PublicCertificateTask final : public Task {
   [[nodiscard]] bool save(const State& state, const public_certificate::VersionedState& before);
   void pause(std::int64_t wait_s);
   [[nodiscard]] bool is_paused() const;
-  // Returns for how many seconds the next step of obtaining the certificate has been due while the State has
-  // not changed. Returns 0 if no step is due.
+  // Returns the number of seconds for which a step has been due without progress. Any change to the State is
+  // progress, and resets the number to 0. Returns 0 if no step is due.
   [[nodiscard]] std::int64_t stalled_s() const;
   // Returns a message that explains why the step that is due cannot be performed, or an empty string if
   // nothing prevents it.
@@ -64,8 +64,8 @@ class PublicCertificateTask final : public Task {
   outbound::Sender& sender_;
   public_certificate::Installer installer_;
 
-  // These fields hold this node's ACME session, the timing of its steps, and its failures to save an order's
-  // progress. They are not replicated, because a new leader can continue without them.
+  // These fields hold this node's ACME session, the timing of the task's steps, and the task's failures to
+  // save an order's progress. The fields are not replicated, because a new leader can continue without them.
   acme::Session session_;
   std::int64_t paused_unix_s_ = 0;
   std::int64_t pause_end_unix_s_ = 0;

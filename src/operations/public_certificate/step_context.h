@@ -1,6 +1,8 @@
 // StepContext holds everything that one Step (see renewal_schedule.h) may use. A step sends a few requests to
-// the ACME server and edits `state`, which the task then saves. The node may crash before the save. So every
-// step must be safe to repeat, and a request may rely only on values that an earlier step has saved.
+// the ACME server and edits `state`, which the task then saves. If the node crashes before the save, the
+// edits are lost although the server has received the requests. So every step must be safe to repeat, and a
+// request may rely only on values that an earlier step has saved. For example, the certificate's private key
+// is saved before its public key is sent to the server.
 #pragma once
 
 #include <cstdint>

@@ -25,8 +25,8 @@ struct CommittedPosition {
 
 class CommittedPositions {
  public:
-  // Call this periodically. On a leader, records the newest committed entry that each member has stored. In
-  // every role, forgets other nodes that are no longer members.
+  // Call this periodically. On a leader, the method records the newest committed entry that each member has
+  // stored. In every role, it forgets other nodes that are no longer members.
   void update(const Core& core);
   // Merges in a record that a peer has sent, or that this node saved before a restart.
   void merge(const CommittedPosition& position);

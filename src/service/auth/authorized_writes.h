@@ -55,8 +55,9 @@ template <class Request, class Response>
 // The callbacks of authenticate_writer(). Exactly one of them is called, unless the call fails.
 struct WriterCallbacks {
   std::move_only_function<void(const chat::Principal&)> on_authenticated;
-  // Called if the session has ended. The call may be a retry, so the callback should use the Reader to look
-  // up the stored results of the call's writes before it refuses them (rule 5).
+  // Runs if the session has ended. The client may be retrying writes that have already been applied, and must
+  // then get their original results (rule 5). So this callback should use the Reader to look for the stored
+  // results before it refuses the writes.
   std::move_only_function<void(const chat::SessionHash&, chat::Reader&)> on_session_ended;
 };
 // Authenticates the caller once, for a call that consists of several writes.

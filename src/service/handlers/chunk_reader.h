@@ -29,8 +29,8 @@ struct FileRead {
   bool room_preview = false;
   bool is_stale = false;
   std::shared_ptr<Executor> executor;
-  // Each chunk that is read ahead holds one of these permits, which all readers share to bound the memory for
-  // reading ahead.
+  // Each chunk that is read ahead holds one of these permits. All ChunkReaders share the permits, which
+  // limits the total memory for reading ahead.
   std::shared_ptr<node::Permits> read_ahead_permits;
   // Turns a chunk's bytes into the bytes to send. It runs on the thread that has read the chunk.
   std::string (*encode)(std::string_view) = nullptr;

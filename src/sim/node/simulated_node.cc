@@ -19,8 +19,8 @@ constexpr std::uint64_t kSegmentBytes = 16'384;  // Small, so that even a short 
 constexpr std::uint64_t kCheckpointBytes = 64UL * 1024;
 constexpr Duration kExitDelay{100'000};
 constexpr Duration kMaxDowntime{500'000};
-// crash_during_start() crashes the node at a random disk operation whose number is below this limit. That
-// range covers most of a start.
+// crash_during_start() crashes the node at a random one of the first kStartOperations disk operations. These
+// operations make up most of a node's start-up.
 constexpr std::uint64_t kStartOperations = 60;
 
 std::string_view name_of(DiskWork work) {
@@ -39,8 +39,8 @@ std::string_view name_of(DiskWork work) {
   return "";
 }
 
-// Returns about how many disk operations `work` takes. A random crash happens at an operation whose number is
-// below this count.
+// Returns N, the approximate number of disk operations in `work`. A random crash during `work` happens at one
+// of its first N operations.
 std::uint64_t typical_operation_count(DiskWork work) {
   switch (work) {
     case DiskWork::writes_log:

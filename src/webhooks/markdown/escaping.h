@@ -1,10 +1,11 @@
 // Keeps literal text from acting as markup.
 //
 // Parley's Markdown has no general escape character: a backslash is usually ordinary text (docs/markdown.md).
-// Characters that would be read as markup are therefore separated by an invisible word joiner. Backticks are
-// the exception, because a backtick next to a word joiner can still start or end code. A literal backtick is
-// instead replaced by a character that looks the same. Both changes would get in the way of someone who
-// copies the text, so they are used only where the web app or the node might otherwise find markup.
+// An invisible word joiner is therefore inserted next to characters that would be read as markup. Backticks
+// are the exception, because a backtick next to a word joiner can still start or end code. A literal backtick
+// is instead replaced by a character that looks the same. Word joiners and replaced backticks get in the way
+// of someone who copies the text, so they are used only where the web app or the node might otherwise find
+// markup.
 #pragma once
 
 #include <string>

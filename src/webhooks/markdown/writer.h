@@ -78,8 +78,8 @@ class MarkdownWriter {
 
   std::size_t max_bytes_;
   std::string text_;
-  // The text to return if the message turns out to be too long. It is saved when `text_` grows into the space
-  // that kCutNotice would need.
+  // The text to return if the message turns out to be too long. It is saved just before `text_` becomes so
+  // long that kCutNotice would no longer fit after it within `max_bytes_`.
   std::optional<std::string> text_if_cut_;
   std::vector<Span> line_;
   std::size_t line_bytes_ = 0;  // A lower bound for the rendered size of `line_`.

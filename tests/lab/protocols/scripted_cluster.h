@@ -1,5 +1,6 @@
 // ScriptedCluster runs a protocol's replicas and two clients in virtual time, with a uniform network delay.
-// Unlike the lab's simulator, it accepts every kind of request, raw messages, and servers that join later.
+// Unlike the lab's simulator, it lets a test submit every kind of request, pass a message directly to a
+// replica, and add servers later.
 #pragma once
 
 #include <SQLiteCpp/Database.h>

@@ -265,8 +265,8 @@ TEST(PeerCodec, HelloAddressesMustBeShortAndPrintable) {
   EXPECT_FALSE(is_accepted(hello));
 }
 
-// Decodes a frame with each bit flipped in turn, every prefix of the frame, and seeded random bytes. Any
-// input that decodes must also survive a round trip.
+// Decodes three kinds of input: copies of a frame that each have one bit flipped, every prefix of the frame,
+// and seeded random bytes. Any input that decodes must also survive a round trip.
 TEST(PeerCodec, DamagedFramesNeverCrash) {
   const std::vector<PeerMessage> sent = one_of_each();
   const std::string frame = encode_frame(sent);

@@ -142,8 +142,8 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
     });
   }
   MemberReports ask_members(const std::string& /*request*/) override {
-    // Safety must not depend on the count of surplus blobs, so while faults are on, the count is often
-    // wrongly reported as zero.
+    // Safety must not depend on the count of surplus blobs. To test this, the model often reports a false
+    // count of zero while faults are on.
     const auto report = [this] {
       return MemberReport{.place = place,
                           .surplus_blobs = has_faults && schedule.one_in(2) ? 0 : disk.size(),
@@ -285,8 +285,8 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
   }
   backup_repository::Result<void> change_object(const std::string& name,
                                                 const std::optional<std::string>& bytes) {
-    // The client retries a request that has timed out, so the call can succeed while the first request is
-    // still on its way.
+    // Simulate a request that times out, but still reaches the store later. The real S3 client retries after
+    // a timeout, so this function may also succeed while the delayed request is still on its way.
     if (has_faults && schedule.one_in(bytes ? 20 : 2)) {
       late_requests_.emplace_back(name, bytes);
       if (schedule.one_in(2)) {

@@ -1,7 +1,8 @@
 // RetentionTable holds the retention periods, and the clock by which messages expire ("Retention" in
 // docs/state-machine.md).
 //
-// The tables exist from state format 9 on. Private to chat, and used only on the thread that owns the Store.
+// The SQL tables that this class uses for retention exist from state format 9 on. Private to chat, and used
+// only on the thread that owns the Store.
 #pragma once
 
 #include <cstddef>
