@@ -2,9 +2,10 @@
 // it. For a flag (an option that needs no value), the ValueParser receives "true" or "false".
 //
 // An option may appear anywhere after the name of the command that declares it, with two exceptions:
-// - Once a free-text argument (Arity::text) has begun, only the options at the end of the command line count
-//   as options, and only if they have Option::may_follow_text. Any other option is part of the text.
-// - No word after "--" is an option. If the text has already begun, the "--" itself is also part of it.
+// - Once a free-text argument (Arity::text) has begun, an option is recognized only if it has
+//   Option::may_follow_text and no more text follows it. Any other option becomes part of the text.
+// - No word after "--" is an option. If the text has already begun, the "--" itself also becomes part of the
+//   text.
 #pragma once
 
 #include <cstddef>

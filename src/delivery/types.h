@@ -28,7 +28,7 @@ struct Limits {
   std::size_t hook_queue = 256;
   std::size_t set_aside_per_hook = 64;
   // The maximum lengths of the lists `lagging` and `set_aside` in the Positions that the dispatcher saves.
-  // Values above these defaults have no effect.
+  // The defaults are also the upper limits: the dispatcher reduces a higher value to the default.
   std::size_t max_lagging = Positions::kMaxLagging;
   std::size_t max_set_aside = Positions::kMaxSetAside;
 
@@ -44,9 +44,9 @@ struct Limits {
   std::int64_t max_retry_after_ms = 3'600'000;  // The longest wait that a receiver can ask for.
 
   std::int64_t lifetime_ms = 86'400'000;  // A message that is still undelivered at this age is dropped.
-  // The time between two saves of the delivery positions. The first interval applies if, since the last save,
-  // a notice has been finished or set aside, or a receiver has changed. The second applies if messages have
-  // only been scanned.
+  // The time between two saves of the delivery positions. `save_interval_ms` applies if, since the last save,
+  // a notice has been finished or set aside, or a receiver has changed. `idle_save_interval_ms` applies if
+  // messages have only been scanned.
   std::int64_t save_interval_ms = 1'000;
   std::int64_t idle_save_interval_ms = 30'000;
 

@@ -40,9 +40,9 @@ bool is_mattermost_file(std::string_view path, const Archive::Entry& entry) {
          !start.starts_with("PK");
 }
 
-// Returns the format of each export in the archive, by its top folder (Slack and Parley) or its file
-// (Mattermost). Only the exports nearest to the top count, because a deeper one may be a file that someone
-// attached to a message.
+// Returns a map from the path of each export in the archive to the export's format. The path is a folder for
+// Slack and Parley, and a file for Mattermost. The map contains only the least deeply nested exports, because
+// a deeper export may be a file that someone attached to a message.
 std::map<std::string, Format> find_exports(const Archive& archive) {
   constexpr std::ptrdiff_t kMaxFolderDepth = 8;
   std::map<std::string, Format> exports;

@@ -15,9 +15,9 @@ enum class Format : std::uint8_t { slack, mattermost, parley };
 // `path` is a zip file, a folder, or the JSON Lines file of a Mattermost export.
 [[nodiscard]] Result<Archive> open_export(const std::string& path);
 
-// Returns the name under which an import stores the export's keys, unless the operator chooses another:
-// "slack", "mattermost", or "parley-" and the id of the exported cluster. Returns an empty string if the
-// archive has no export.
+// Returns the default name of the source chat: "slack", "mattermost", or "parley-" followed by the id of the
+// exported cluster. An import stores its import keys under this name, unless the operator chooses another
+// name. Returns an empty string if the archive has no export.
 [[nodiscard]] std::string default_source_name(const Archive& archive);
 
 // Reads the archive's export into `history`, and returns its format. The export may be in a subfolder of the

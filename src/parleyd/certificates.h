@@ -21,8 +21,9 @@ class Certificates {
     return certificate_manager_;
   }
   [[nodiscard]] tls::CertificateProblem problem() const;
-  // Presents the node's copy of the public certificate, if it has a usable one, until the replicated state
-  // provides the current certificate. Call it before the ports accept connections.
+  // Loads the public certificate from the local file in which the node keeps a copy, if that copy exists and
+  // is usable. The node presents the copy to clients until the replicated state provides the current
+  // certificate. Call this method before the ports accept connections.
   void load_public_certificate_copy(const operations::PublicCertificateSettings& acme);
   // Renews or reloads the certificates if necessary, and logs each new problem once. Call it about once a
   // second.

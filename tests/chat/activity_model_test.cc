@@ -71,8 +71,8 @@ class ActivityModelCheck {
   // one step in 20, so other commands can come before the clean-up for a member who has left.
   ActivityModelCheck(std::uint64_t seed, const FormatLimits& limits, bool sweeps_at_once)
       : sweeps_at_once_(sweeps_at_once), harness_(limits), model_(harness_.limits()), random_(seed) {
-    // The first account is the admin. The test never acts as the admin, who has an owner's rights in every
-    // room.
+    // The first account is the admin. The test never acts as the admin, because an admin has an owner's
+    // rights in every room, and the model does not represent those rights.
     harness_.create_account("admin");
     for (const char* name : {"ann", "bob", "cy", "di"}) {
       users_.push_back(harness_.create_account(name));

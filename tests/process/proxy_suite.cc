@@ -206,8 +206,8 @@ TEST_P(ProxySuite, ServesWebAppAndStreamsEventsWithoutBuffering) {
   message.set_recipient("ann");
   message.set_body(std::string(15'000, 'x'));  // Larger than a proxy's read buffer.
 
-  // Caddy sometimes ends a watch right after it has started. The cause is that Go's HTTP server closes the
-  // request body if the response starts before that body has been read to its end, which can close the whole
+  // Caddy sometimes ends a watch right after the watch has started. If a response starts before the request
+  // body has been read to its end, Go's HTTP server closes that body. Closing the body can close the whole
   // stream. The web app reopens any stream that ends, so the test retries too.
   v1::WatchResponse event;
   v1::SendMessageResponse sent;

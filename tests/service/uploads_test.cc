@@ -26,8 +26,9 @@ TEST_F(Uploads, StoresChunkOnceIfMembershipIsUnchanged) {
   EXPECT_EQ(api_.node.linearizable_reads(), reads_before) << "the leader needs no read barrier";
 }
 
-// The membership changes just before a write. A follower can receive the write's result while its own log
-// still lacks that change. The fake node simulates this by reporting the change only after a read barrier.
+// If the cluster's membership changes just before the write that marks a chunk as stored, the chunk must be
+// stored again. But a follower can receive that write's result while its own log still lacks the membership
+// change. The fake node simulates such a follower by reporting the change only after a read barrier.
 TEST_F(Uploads, LaggingNodeStoresChunkAgainAfterAChangeOfMembership) {
   api_.node.adjust_status([this, reads_before = api_.node.linearizable_reads()](node::NodeStatus& status) {
     status.is_leader = false;

@@ -80,8 +80,8 @@ class BoundedQueue {
     return true;
   }
 
-  // Removes and returns all items, after waiting until `deadline` for the first one. The result is empty only
-  // if the deadline has passed, or if the queue is closed and drained.
+  // Waits until the queue has an item, but not beyond `deadline`. Then removes and returns all items. The
+  // result is empty only if the deadline has passed, or if the queue is closed and drained.
   [[nodiscard]] std::deque<T> pop_all_until(std::chrono::steady_clock::time_point deadline)
     requires(ConsumerMode == Consumers::single)
   {

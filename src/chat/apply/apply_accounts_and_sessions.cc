@@ -90,8 +90,8 @@ CommandResult CommandExecutor::open_session(const AccountRow& account, const Ses
   result.created_at_unix_ms = account.created_at_unix_ms;
   result.session_expires_at_unix_ms = wall_unix_ms() + base::kSessionLifetime_ms;
   if (const auto existing = store_.sessions.find(hash)) {
-    // A session with this token exists already, because a node used the same token in two commands. Report
-    // success if that session belongs to this account, and never give the token to a second account.
+    // An earlier command has already opened a session with the same token. Report success if that session
+    // belongs to this account. Otherwise refuse, because a token must never belong to two accounts.
     return existing->account == account.id ? result : refuse(Verdict::password_rejected);
   }
   // If the account is at its limit of sessions, end those that were opened or renewed longest ago.
@@ -145,8 +145,8 @@ CommandResult CommandExecutor::apply(const RenewSession& command) {
   SessionRow session = *store_.sessions.find(command.principal.session);
   if (session.is_renewable(now_ms())) {
     store_.sessions.erase(session);
-    // Move the session to the end of the table. The table is keyed by position, and must stay in order of
-    // expiry.
+    // The table is keyed by position, and must stay in order of expiry. The renewed session now expires last,
+    // so give it the current position, which moves it to the end of the table.
     session.position = position_;
     session.expires_ms = now_ms() + base::kSessionLifetime_ms;
     store_.sessions.insert(session);
@@ -192,8 +192,9 @@ CommandResult CommandExecutor::apply(const DeleteAccount& command) {
   return done(account->id);
 }
 
-// The deletion takes effect at once, because queries omit the direct messages that a deleted account
-// received. Later Sweep commands delete the rows.
+// This function does not delete the direct messages that the account received. Later Sweep commands delete
+// their rows. Users still see the effect at once, because queries omit the direct messages whose recipient is
+// deleted.
 void CommandExecutor::delete_account(AccountId account, AccountId actor, AuditAction action) {
   store_.accounts.mark_deleted(account);
   store_.failed_logins.erase_known_addresses(account);

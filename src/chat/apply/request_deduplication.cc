@@ -57,8 +57,8 @@ void CommandExecutor::store_result(const RequestKey& key, const Command& command
 }
 
 // If there are more than `max_results` stored results, deletes a bounded number of those with the lowest
-// request ids. Sweep commands normally delete old results first, but the leader proposes few Sweeps while
-// clients are writing, so a busy cluster needs this function to stay within the limit.
+// request ids. Sweep commands normally delete old results before there are that many. But the leader proposes
+// few Sweeps while clients are writing, so without this function a busy cluster would exceed `max_results`.
 void CommandExecutor::forget_excess_results() {
   if (store_.state_row.result_count <= limits_.max_results) {
     return;

@@ -79,8 +79,8 @@ EncodedMessageCache::Conditions EncodedMessageCache::conditions_of(const Message
   }
   for (const MessageId id :
        {details.reply_to.id, details.thread ? details.thread->last_reply.id : MessageId()}) {
-    // A quote of a message whose row has been erased needs no condition, because it is the same for all
-    // viewers and never changes again.
+    // If the row of the quoted message has been erased, the quote is the same for all viewers and never
+    // changes again. Such a quote needs no condition.
     const auto location = id.is_none() ? std::nullopt : store.messages.location(id);
     if (!location) {
       continue;

@@ -21,7 +21,7 @@ namespace parley::chat {
 // accounts must see different content.
 struct EventRecord {
   // The messages of one sender that were marked as read. `sender` is none if the sender has deleted its own
-  // copy of the messages, or if its account is deleted.
+  // copy of the messages, or if its account is deleted. The sender then receives no event for these messages.
   struct SenderGroup {
     AccountId sender;
     std::vector<MessageId> ids;

@@ -31,8 +31,9 @@ struct StateRow {
 
 [[nodiscard]] std::uint64_t hash_of(const StateRow& row);
 
-// The state hash as it is saved in table `state`. It is not part of StateRow because it is not replicated:
-// one node may have a hash while another has none.
+// The state hash as it is saved in table `state`. It is not part of StateRow because it is not replicated.
+// One node may have a valid hash while another has none, for example because the other node has run an older
+// release that does not update the hash.
 struct StoredHash {
   StateHash hash;
   Position position;  // The applied position at which the state had this hash.

@@ -1,7 +1,7 @@
 // OutageDetector produces the outages that `parley bench failover` reports. It matches the gaps between
-// acknowledgements with the changes of leader. A change of leader forms one outage with the gaps and other
-// changes near it. A gap without a change of leader is reported only if it is long enough. The detector reads
-// no clock.
+// acknowledgements with the changes of leader. Changes of leader that are close together in time are reported
+// as a single outage, which includes the gaps around them. A gap without a change of leader is reported only
+// if it is long enough. The detector reads no clock.
 //
 // Not thread-safe.
 #pragma once
@@ -41,8 +41,8 @@ class OutageDetector {
   [[nodiscard]] std::vector<Outage> finish(const load::Gap& open_gap);
 
  private:
-  // A change of leader, which took place between the last observation of the old leader (`from`) and the
-  // first observation of the newest leader (`to`).
+  // A change of leader, or several changes in quick succession. `from` is the time at which the old leader
+  // was last observed. `to` is the time at which the newest leader was first observed.
   struct LeaderChange {
     std::uint32_t leader_before = 0;
     Time from;

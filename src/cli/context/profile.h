@@ -33,9 +33,9 @@ struct Profile {
 // A valid name has 1 to 32 characters from a-z A-Z 0-9 _ - and the dot, and does not start with a dot.
 [[nodiscard]] bool is_profile_name(std::string_view name);
 
-// A temporary file next to the profile that reserves disk space for its next version. A command creates the
-// file before it sends a request such as a login, so that a full disk is detected before that request takes
-// effect. The destructor deletes the file unless commit() succeeded.
+// A temporary file that reserves disk space for the next version of a profile, in the profile's folder. A
+// command creates the file before it sends a request such as a login, so that a full disk is detected before
+// that request takes effect. The destructor deletes the file unless commit() succeeded.
 class ReservedProfileFile {
  public:
   // Writes `profile`, syncs it and atomically replaces the old profile. Call at most once.

@@ -10,8 +10,8 @@ constexpr std::chrono::minutes kRetention{2};
 }  // namespace
 
 void AckTimes::add(Time time) {
-  // Threads read the clock before they take the lock, so times can arrive out of order. Keep the deque
-  // sorted.
+  // Threads read the clock before they lock Workload's mutex and call this method, so times can arrive out of
+  // order. To keep the deque sorted, record a time that is out of order as the latest time so far.
   times_.push_back(times_.empty() ? time : std::max(time, times_.back()));
   while (times_.front() + kRetention < time) {
     times_.pop_front();

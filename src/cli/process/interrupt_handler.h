@@ -1,8 +1,9 @@
 // InterruptHandler catches SIGINT, SIGTERM and SIGHUP while a call runs, and turns them into a stop request.
 // An interrupted write can then still report its outcome and the request id for a retry.
 //
-// The handler waits for signals on its own thread. Create it before other threads start, so that they inherit
-// the blocked signal mask.
+// The constructor blocks these signals on the calling thread, and the handler waits for them on a separate
+// thread. Create the handler before other threads start, so that those threads inherit the signal mask and
+// block the signals too.
 #pragma once
 
 #include <atomic>
@@ -22,8 +23,9 @@ void terminate_by_signal(int signal);
 struct InterruptOptions {
   // If true, a second signal terminates the process at once. If false, every signal only requests a stop.
   bool second_signal_terminates = true;
-  // Signals are ignored for this long after construction. Such a signal was meant for the previous step, like
-  // the second of two quick Ctrl-C presses.
+  // Signals are ignored for this long after construction. Such an early signal was probably meant for the
+  // program's previous operation. For example, the second of two quick Ctrl-C presses should not interrupt
+  // the clean-up that the first press has started.
   std::chrono::milliseconds ignore_for{0};
 };
 
@@ -40,8 +42,9 @@ class InterruptHandler {
   // The first signal requests a stop on this token.
   [[nodiscard]] std::stop_token stop_token() const { return stop_.get_token(); }
   [[nodiscard]] SharedSignal first_signal() const { return first_signal_; }
-  // While enabled, any signal terminates the process at once. Use this when there is no outcome to report.
-  // Enabling it also terminates the process if a signal was received earlier.
+  // While enabled, any signal terminates the process at once. Enable it while the program would have nothing
+  // to report after an interruption, such as the outcome of a write. Enabling it also terminates the process
+  // if a signal was received earlier.
   void set_terminate_on_signal(bool enabled);
 
  private:

@@ -31,8 +31,9 @@ inline constexpr std::array kSharedFiles = {SharedFile{"acme-ca", "acme-ca.pem"}
                                             SharedFile{"certificate-key", "privkey.pem"}};
 
 struct SharedSettings {
-  // The values of those settings in kSharedKeys that are set. There are two further keys: `join` lists the
-  // members' peer addresses, and `redirect-http` is a port or "off".
+  // Maps each setting in kSharedKeys to its value, and omits the settings that are not set. The map can also
+  // have two keys that are not in kSharedKeys: `join` lists the members' peer addresses, and `redirect-http`
+  // is a port or "off".
   SettingValues values;
   // Some settings, which kSharedFiles lists, give the path of a secret or certificate file. This maps the
   // name of each such setting, such as "backup-key-file", to the contents of its file.

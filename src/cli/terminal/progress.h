@@ -51,8 +51,9 @@ class Progress {
   std::jthread thread_;
 };
 
-// Formats a status line such as "sending ... 3 s", shortened to fit into one row. A line that wrapped could
-// not be erased completely. Shortening keeps the text's last clause, such as "; retrying", if that fits.
+// Formats a status line such as "sending ... 3 s", shortened to fit into one row. A longer line would wrap,
+// and Progress would then be unable to erase all of it. Shortening keeps the text's last clause, such as ";
+// retrying", if that fits.
 [[nodiscard]] std::string format_progress_line(std::string_view text, long seconds, std::size_t columns);
 
 }  // namespace parley::cli

@@ -46,10 +46,11 @@ bool is_verified_same_origin(const Request& request) {
 // Returns true if a GET or HEAD request may be served although its Host is not one of the cluster's
 // addresses. For GET and HEAD, the Host check is not a security measure, because such requests change nothing
 // and the web app's files are public. The check only shows the operator early that --advertise-http is
-// missing. It is skipped in the two cases in which the web app works without that setting:
-// - The browser uses TLS or a loopback address. Browsers send the header Sec-Fetch-Site only in that case.
-// - A proxy has put its own name into Host. Most proxies send X-Forwarded-For or use HTTP/1.0, and browsers
-//   do neither.
+// missing. The check is skipped in the two cases in which the web app works without --advertise-http:
+// - The browser uses TLS or a loopback address. The header Sec-Fetch-Site identifies this case, because
+//   browsers do not send it otherwise.
+// - A proxy has put its own name into Host. The header X-Forwarded-For or the use of HTTP/1.0 identifies this
+//   case. Most proxies have one of these two traits, and browsers have neither.
 bool may_skip_host_check(const Request& request) {
   return request.version == HttpVersion::http_1_0 || request.has_header("x-forwarded-for") ||
          request.has_header("sec-fetch-site");

@@ -19,8 +19,9 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 // While the Listener has more unread responses than this, a client must read each response within
-// kOverloadedResponseTimeout. The threshold is above the limit for calls in flight, so that a burst of calls
-// whose clients keep reading does not normally reach it.
+// kOverloadedResponseTimeout. The threshold is above the limit for calls in flight. Even if all calls in
+// flight finish at once, their responses therefore do not normally reach the threshold, as long as the
+// clients keep reading.
 constexpr std::size_t kUnreadResponsesThreshold = 30'000;
 constexpr auto kOverloadedResponseTimeout = std::chrono::seconds(2);
 constexpr std::size_t kHeaderOverheadBytes = 32;  // HTTP/2 adds this to the size of each header field.

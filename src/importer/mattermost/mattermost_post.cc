@@ -38,8 +38,9 @@ std::string convert_reference(std::string_view reference, const PostContext& con
   return person.is_none() || name.empty() ? std::string(reference) : "@" + directory.at(person).name;
 }
 
-// Returns true if the `sign` "@" or "~" can begin a reference after the character `previous`. The rules leave
-// email addresses, URLs and ~~strikethrough~~ alone. The rule for "@" is that of chat::find_mentions().
+// `sign` is "@" or "~". Returns true if `sign` can begin a reference when it follows the character
+// `previous`. This check keeps email addresses, URLs and ~~strikethrough~~ from being treated as references.
+// For "@", chat::find_mentions() makes the same check.
 bool begins_reference(char previous, char sign) {
   return sign == '@' ? !base::is_account_name_character(previous) && previous != '/'
                      : webhooks::is_one_of(previous, " \t\n(*,\"");
@@ -142,9 +143,9 @@ std::int64_t time_member_us(const Json& post, const char* name) {
   return unix_ms < kEndOfUnixTime_s * 1'000 ? unix_ms * 1'000 : 0;
 }
 
-// Mattermost stores the post of a webhook or of a slash command under the user who set it up or ran it. In a
-// channel, the import attributes such a post to a bot instead. In a direct conversation, the user remains the
-// author, because such a conversation cannot have a third author.
+// Mattermost stores the post of a webhook or of a slash command under the user who set up the webhook or ran
+// the command. In a channel, the import attributes such a post to a bot instead. In a direct conversation,
+// the user remains the author, because such a conversation cannot have a third author.
 PersonId author_of_post(const Json& post, const PostContext& context, Directory& directory) {
   const PersonId user = directory.find_or_add_person(text_member(post, "user"));
   const Json& props = member(post, "props");

@@ -34,9 +34,9 @@ class Accounts {
   [[nodiscard]] const Status& lookup_status() const { return lookup_status_; }
   // Fails if a link names an unknown person or account, or a person who already has another account.
   [[nodiscard]] Status check_links() const;
-  // Returns the names of the export's users who have no account yet, but have the same name as an existing
-  // account. Leaves out bots, people with Role::unlisted, and names whose account belongs to another person
-  // of the export.
+  // Returns the names of the export's people who have no account yet, but have the same name as an existing
+  // account. Leaves out bots and people with Role::unlisted. Also leaves out a name if the existing account
+  // with that name belongs to another person of the export.
   [[nodiscard]] std::vector<std::string> ambiguous_names() const;
 
   // Creates or links an account for each person who has none from an earlier import. id_of(), ids_of(),

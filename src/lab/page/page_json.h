@@ -1,5 +1,5 @@
-// The JSON documents that the page requests. web/lab/api.ts declares the same fields.
-// The functions have no state, so any thread may call them.
+// Builds the JSON documents that the lab's web page fetches. web/lab/api.ts declares the same fields. The
+// functions have no state, so any thread may call them.
 #pragma once
 
 #include <string>

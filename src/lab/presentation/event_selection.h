@@ -1,5 +1,6 @@
 // Chooses the events that a diagram draws one by one. Retries and election storms produce hundreds of similar
-// network messages, which would bury the events that matter.
+// network messages, which would bury the events that matter. The diagram therefore draws only one or two
+// events from each group of similar events (see Visibility).
 //
 // Network messages are similar if they belong to the same step and have the same sender, receiver, type and
 // outcome (delivered or lost). A request is never similar to a reply. The contents are not compared, so

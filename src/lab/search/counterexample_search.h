@@ -1,9 +1,10 @@
 // Searches for a short schedule under which a protocol breaks a promise.
 //
 // The search first enumerates short schedules (schedule_enumeration.h), in the order of length. It then tries
-// random schedules. For each promise, it shortens the first random schedules that break that promise
-// (minimization.h). Of two schedules with the same length, the search prefers the one that is easier to
-// explain. The result does not depend on the number of threads. Thread-safe.
+// random schedules. For each promise, it takes the first 20 random schedules that break that promise, and
+// shortens them (minimization.h). Of two schedules with the same length, the search prefers the one with
+// fewer races and partitions, which is easier to explain. The result does not depend on the number of
+// threads. Thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -31,8 +32,8 @@ struct SearchOptions {
 struct Counterexample {
   std::string name;  // PROTOCOL-PROMISE, as a name for the trace's file.
   Trace trace;
-  // True if the search has tried every shorter schedule that enumerate_schedules() lists. Otherwise the
-  // schedule is only known to be minimal in the sense of minimize().
+  // True if the search has tried every shorter schedule that enumerate_schedules() lists. If false, a shorter
+  // counterexample may exist, although minimize() could not shorten this schedule any further.
   bool is_shortest = false;
 };
 

@@ -1,5 +1,6 @@
-// BlobRouter is the BlobAccess that the service and backups use. It passes each call to the ExternalStore if
-// one is attached, and otherwise to the blob thread. Thread-safe.
+// The service layer and the backup code store and fetch blobs through BlobRouter. If an ExternalStore (the
+// interface to the file store) is attached, BlobRouter passes each call to it. Otherwise BlobRouter passes
+// each call to the blob thread. Thread-safe.
 #pragma once
 
 #include <cstdint>

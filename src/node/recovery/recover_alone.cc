@@ -102,10 +102,10 @@ std::expected<void, std::string> recover_alone(wal::FileSystem& files, const Rec
       !copied) {
     return copied;
   }
-  // The folder may be marked for a wipe because other nodes had newer data. Now it is the best copy that is
-  // left, so cancel the wipe. This comes after all checks, so that a refused recovery leaves the wipe
-  // pending. It comes before become_new_cluster(), so that a crash cannot leave the new cluster marked for a
-  // wipe.
+  // The folder may be marked for a wipe because other nodes had newer data. A recovery assumes that those
+  // nodes are lost, which makes this folder the best remaining copy, so cancel the wipe. The marker file is
+  // removed after all checks, so that a refused recovery leaves the wipe pending. The file is removed before
+  // become_new_cluster(), so that a crash cannot leave the new cluster marked for a wipe.
   if (std::ranges::find(*names, kWipeMarkerFile) != names->end()) {
     if (auto removed = files.remove(options.data_folder + "/" + kWipeMarkerFile); !removed) {
       return std::unexpected(removed.error().describe());

@@ -21,8 +21,8 @@ void write_to_room(const auto& call, auto command) {
   }
 }
 
-// Runs `query` with the caller's account id. The operator needs no token, so that admin commands can look up
-// a room's id. In that case `query` receives the account id zero.
+// Runs `query` with the caller's account id. The operator may call without a token, so that the operator's
+// CLI commands can look up a room's id. For such a call, `query` receives the account id zero.
 void read_as_viewer(const auto& call, const auto& query) {
   if (call->is_operator() && call->authorization().empty()) {
     read_unauthenticated(
@@ -71,8 +71,8 @@ void update_room(const CallPtr<v1::UpdateRoomRequest, v1::UpdateRoomResponse>& c
 void get_room(const CallPtr<v1::GetRoomRequest, v1::GetRoomResponse>& call) {
   const chat::RoomId id(call->request().room_id());
   const auto name = id.is_none() ? chat::check_room_name(call->request().name()) : chat::NormalizedName();
-  // No room has an invalid name, so with `allow_missing` such a name gets the same response as an unknown
-  // one.
+  // With `allow_missing`, an invalid name is not an error. No room can have that name, so the caller gets the
+  // same response as for any other room that does not exist.
   if (!call->request().allow_missing() && fail_if_error(*call, name)) {
     return;
   }

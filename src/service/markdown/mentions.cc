@@ -16,8 +16,9 @@ namespace {
 constexpr std::size_t kMostMentionedNames = base::kMaxMentions + 2;  // Leaves space for @all and @here.
 
 // Returns true if an "@" that follows the text `before` can start a mention. An "@" after a word counts as
-// part of an email address, and an "@" after a slash as part of a path. As exceptions, a mention can follow
-// an ellipsis, or another mention in a list such as "@ann/@bob".
+// part of an email address, and an "@" after a slash as part of a path. There are two exceptions:
+// - A mention can follow an ellipsis, as in "well...@ann", although dots otherwise count as part of a word.
+// - A mention can follow another mention in a list such as "@ann/@bob".
 bool may_start_mention(std::string_view before, std::size_t previous_mention_end) {
   if (before.empty() || before.ends_with("..")) {
     return true;

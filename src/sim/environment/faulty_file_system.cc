@@ -185,8 +185,9 @@ void FaultyFileSystem::crash() {
   process_is_gone_ = false;
   faults_.clear();
   next_sync_fails_ = false;
-  // A journaling file system keeps name changes in order, but Parley must not rely on that. In half of the
-  // crashes, an arbitrary subset of the changes survives instead of a prefix.
+  // A journaling file system makes creations, renames and removals durable in order, so a prefix of these
+  // changes survives a crash. Parley must not rely on that order. In half of the simulated crashes, an
+  // arbitrary subset of the changes therefore survives instead of a prefix.
   const bool keeps_order = coin();
   for (const NameChange& change : pending_names_) {
     if (coin()) {

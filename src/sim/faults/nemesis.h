@@ -110,8 +110,8 @@ class Nemesis {
 
   bool crash_and_restart(SimulatedNode* node, CrashKind kind);
   bool arm_crash(SimulatedNode& node, DiskWork work);
-  // Kills each of the next `times` leaders with a term after `term`, shortly after its election. Gives up at
-  // `until`.
+  // Waits for a leader whose term is higher than `term`, and kills that leader shortly after its election.
+  // Does the same with the following leaders, up to `times` leaders in all. Gives up at the time `until`.
   void kill_next_leaders(std::uint64_t times, std::uint64_t term, Time until);
   void restart_later(SimulatedNode& node);
   bool freeze_node(SimulatedNode* node);

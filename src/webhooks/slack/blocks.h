@@ -8,8 +8,9 @@
 
 namespace parley::webhooks {
 
-// Writes each block as a paragraph, and a note in place of a block of an unknown type. Returns true if the
-// blocks had content and all were of known types. Otherwise the caller should add the sender's fallback text.
+// Writes each block as a paragraph. A block of an unknown type is replaced by a short note. Returns true if
+// the blocks had content and all were of known types. Otherwise the caller should add the summary that the
+// sender supplied with the blocks, such as the payload's `text`.
 bool write_blocks(const Conversion& conversion, std::span<const Json> blocks);
 
 }  // namespace parley::webhooks

@@ -243,8 +243,8 @@ TEST_F(ReplicaTest, DropsPeerMessagesBeyondLimitAndRecovers) {
   }
 }
 
-// Once entry 1 is compacted, the bootstrap record comes from the compaction point, and the compacted commands
-// are in the state.
+// Entry 1 holds the bootstrap record. Once compaction has removed that entry, a starting node reads the
+// bootstrap record from the compaction point instead. The effects of the removed commands are in the state.
 TEST(Replica, StartsAfterEntryOneWasCompacted) {
   TestCluster cluster(1);
   cluster.start(1);

@@ -31,8 +31,8 @@ struct FaultControl {
 static_assert(std::atomic<std::int64_t>::is_always_lock_free && std::atomic<LogSync>::is_always_lock_free);
 
 inline constexpr const char* kFaultControlVariable = "PARLEY_TEST_FAULT_PAGE";
-// This variable names a folder that holds the previous content of each log page that was written but not yet
-// synced.
+// This environment variable names a folder that holds the previous content of each log page that was written
+// but not yet synced. NodeFaults::lose_power() uses the folder to simulate a power failure.
 inline constexpr const char* kUnsyncedFolderVariable = "PARLEY_TEST_UNSYNCED";
 inline constexpr std::uint64_t kDiskPageSize_bytes = 4096;
 
