@@ -10,8 +10,8 @@
 namespace parley::bench {
 namespace {
 
-// A new watch is opened only while fewer than this many wait for their first response. Watches that resume
-// have no such limit.
+// A new watch is opened only while fewer than this many watches are waiting for their first response. Watches
+// that resume have no such limit.
 constexpr std::size_t kMaxOpeningWatches = 500;
 constexpr unsigned kMaxReconnectPause_ms = 300;
 constexpr int kPollTimeout_ms = 5;

@@ -37,8 +37,8 @@ struct WriteOptions {
   base::ClusterId origin;  // The id of the cluster that made the chat's first scheduled backup.
   base::NodeId node;
   std::function<std::int64_t()> now_unix_s;
-  // The time at which the backup began, which defaults to now. The source must contain every change to the
-  // chat that was made before this time.
+  // The time at which the backup began, which defaults to now. The backup::Source that is passed to
+  // write_backup() must contain every change to the chat that was made before this time.
   std::optional<std::int64_t> started_unix_s;
   SpotCheckProgress spot_check;
   std::size_t max_ids_in_memory = kMaxIdsInMemory;

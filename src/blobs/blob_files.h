@@ -41,9 +41,10 @@ class BlobFiles {
   // bucket share a temporary file name.
   [[nodiscard]] wal::DiskResult<void> write_synced(const Blob& blob, bool is_bucket_durable) const;
   enum class Sync : std::uint8_t { none, before_rename };
-  // Writes a blob's own file on behalf of the journal with the number `journal`, without syncing any folder.
-  // With Sync::none, a power failure can leave a damaged file. Concurrent calls must be for different
-  // journals, because each journal has only one temporary file name per bucket.
+  // Writes the file path_of(blob.hash), without syncing any folder. A journal calls this for a blob that it
+  // has recorded, and passes its own number as `journal`. With Sync::none, a power failure can leave a
+  // damaged file. Concurrent calls must be for different journals, because each journal has only one
+  // temporary file name per bucket.
   [[nodiscard]] wal::DiskResult<void> write_for_journal(const Blob& blob, unsigned journal, Sync sync) const;
 
  private:

@@ -5,9 +5,10 @@
 namespace parley::blobs {
 namespace {
 
-// The most times that a catch-up repeats its scrubber round because blobs are still missing and a peer has
-// connected or disconnected. Without a limit, one lost blob and one peer that keeps restarting would keep
-// this node out of service.
+// A catch-up repeats its scrubber round if blobs are still missing and the set of connected peers has
+// changed, because a newly connected peer may have those blobs. This constant limits the number of
+// repetitions. Without a limit, one lost blob and one peer that keeps restarting would keep this node out of
+// service.
 constexpr unsigned kMaxRepeatedRounds = 2;
 
 }  // namespace

@@ -75,7 +75,7 @@ class StateMachine {
                                                   std::string_view command);
 
   // Makes all applied entries visible to readers. They become durable with the next checkpoint. Does nothing
-  // if there are no uncommitted entries.
+  // if no entry has been applied since the last commit().
   [[nodiscard]] StateResult<void> commit();
   [[nodiscard]] std::uint64_t uncommitted_entries() const;
   // Starts or continues a checkpoint if SQLite's WAL has outgrown StateOptions::checkpoint_wal_size_bytes.
@@ -96,8 +96,8 @@ class StateMachine {
   // where its last call stopped. It needs to go through the whole file only once after open(), because
   // checkpoints zero that space in every page that they write. Does nothing if StateOptions::disk is null.
   [[nodiscard]] StateResult<bool> clear_some_pages(std::uint32_t max_pages);
-  // Checkpoints SQLite's WAL and discards its contents. Returns false if a reader or an uncommitted entry
-  // prevents that for now.
+  // Checkpoints SQLite's WAL and discards its contents. Returns false if that is not possible yet, because a
+  // reader is still using the WAL or applied entries are still waiting for commit().
   [[nodiscard]] StateResult<bool> purge_wal();
 
   // Begins to copy the state to a new file. The copy proceeds in steps, while entries continue to be applied.
@@ -123,11 +123,12 @@ class StateMachine {
   // example if an older release wrote the file and the hash has not been recomputed yet.
   [[nodiscard]] std::optional<StateHash> hash() const;
   // Continues to recompute the state hash from the rows, while entries continue to be applied between calls.
-  // Reads at most `max_rows` rows, at about 0.5 µs each. The status `differs` means that something other than
-  // a log entry has changed the rows. A rollback restarts the computation.
+  // Reads at most `max_rows` rows, at about 0.5 µs each. The status `differs` means that the recomputed hash
+  // differs from hash(). In that case something other than a log entry has changed the rows. A rollback of
+  // the SQLite transaction restarts the computation.
   [[nodiscard]] StateResult<RehashStatus> rehash_some(int max_rows);
-  // Whether rehash_some() has work to do: either hash() is unknown, or a CompareStates is waiting for its
-  // result.
+  // Whether rehash_some() has work to do: either hash() is unknown, or a CompareStates command, which makes
+  // all nodes compare their state hashes, is waiting for a recomputed hash.
   [[nodiscard]] bool needs_rehash() const;
   // Returns one value for each CompareStates whose hash has been recomputed since the previous call.
   [[nodiscard]] std::vector<RecomputedHash> take_recomputed_hashes();
@@ -137,8 +138,10 @@ class StateMachine {
 
   // Whether there is anything to clean up. The leader proposes Sweep commands while this is true.
   [[nodiscard]] bool has_sweep_work() const;
-  // Whether Sweeps must be frequent even under load. That is the case while a deferred change, an urgent task
-  // such as joining a default room, or a task that erases content is pending.
+  // Whether Sweeps must be frequent even under load. That is the case while any of these is pending:
+  // - a deferred change
+  // - an urgent task, such as joining a default room
+  // - a task that erases content
   [[nodiscard]] bool has_urgent_sweep_work() const;
   // Returns whether the set of blobs that the state refers to may have changed since the previous call.
   // Always returns false if the chat has never had a file.

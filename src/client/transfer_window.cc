@@ -6,8 +6,9 @@ namespace parley::client {
 namespace {
 
 constexpr std::size_t kUsualWindow = 4;
-// A larger window would gain little for uploads, because a node has at most 16 full chunks in flight to each
-// peer (kDiskWindowBytes in blobs/upload_quorum_replicator.cc).
+// A larger window would gain little for uploads. The node that receives a chunk must replicate it to its
+// peers, and that node has at most 16 full chunks in flight to each peer (kDiskWindowBytes in
+// blobs/upload_quorum_replicator.cc).
 constexpr std::size_t kMaxWindow = 16;
 constexpr std::chrono::milliseconds kSlowChunkTime{500};
 

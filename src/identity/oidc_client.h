@@ -33,8 +33,9 @@ class OidcClient {
                                                       const LoginAttempt& attempt, std::int64_t unix_ms,
                                                       const std::stop_token& stop);
 
-  // Exchanges the callback's code for a verified identity. The caller must have checked the callback's
-  // `state`. A provider accepts a code only once, so after any error the login may have to begin again.
+  // After a login, the provider redirects the browser back with the parameters `code` and `state`. This
+  // method exchanges `code` for a verified identity. The caller must already have checked `state`. A provider
+  // accepts a code only once, so after any error the login may have to begin again.
   [[nodiscard]] Result<Identity> redeem(const OidcSettings& settings, const LoginAttempt& attempt,
                                         std::string_view code, std::int64_t unix_ms,
                                         const std::stop_token& stop);

@@ -41,8 +41,9 @@ std::vector<std::string> record_paths_in_settings(const Options& options) {
   if (std::error_code error; std::filesystem::is_regular_file(options.config_file, error)) {
     const std::filesystem::path config = std::filesystem::canonical(options.config_file, error);
     paths.push_back(config.string() + ".members");
-    // Also try the subfolder `tls`, even without TLS. It is the only place in /etc/parley to which the
-    // packaged service can write.
+    // Also try the folder `tls` beside the configuration file, even if TLS is off. The packaged service has
+    // its configuration file in /etc/parley, and `tls` is the only place there to which the service can
+    // write.
     paths.push_back(base::membership_record_path(config.parent_path() / "tls"));
   }
   return paths;
@@ -96,12 +97,13 @@ void MembershipRecorder::derive_guard() {
   std::erase_if(others, [this](const base::RecordedNode& node) { return node.id == options_.id; });
   const bool is_enrolled_only = std::ranges::any_of(others, is_enrollment_entry);
   // With --reset or --cluster, the operator allows a new cluster to be bootstrapped, provided that no former
-  // member still has data. The Bootstrapper always checks the nodes in --cluster for data, so `must_be_empty`
-  // needs only the former members that are not in that list.
+  // member still has data. The Bootstrapper checks two sets of nodes for data: those in --cluster, and those
+  // in `guard_.must_be_empty`. So only the former members that are not in --cluster are added to
+  // `must_be_empty`.
   //
-  // There is one exception. If `parley cluster join-tls` has enrolled this machine in a cluster, and the
-  // settings name no other node, the operator has probably forgotten --join. The node then waits to join that
-  // cluster instead of bootstrapping.
+  // In one case, these flags do not allow a bootstrap. If `parley cluster join-tls` has enrolled this machine
+  // in a cluster, and the settings name no other node, the operator has probably forgotten --join. The node
+  // then waits to join that cluster instead of bootstrapping.
   const bool may_start_over = options_.reset || options_.has_cluster_list;
   if (may_start_over && !(is_enrolled_only && would_bootstrap_alone(options_))) {
     for (const base::RecordedNode& node : others) {
@@ -193,9 +195,10 @@ bool MembershipRecorder::store() const {
   if (is_stored || std::ranges::any_of(record_paths_in_settings(options_), write)) {
     return true;
   }
-  // As a last resort, write the record beside the data folder. Do so only if the cluster has other members,
-  // and the settings alone would make this node bootstrap a new cluster after losing its data. A single
-  // server that is configured by flags alone should create nothing outside its data folder.
+  // As a last resort, write the record beside the data folder, but only if both of these conditions hold:
+  // - Without a record, this node would bootstrap a new cluster after losing its data.
+  // - The cluster has other members. A single server that is configured only by flags should create nothing
+  //   outside its data folder.
   return would_bootstrap_alone(options_) && record_.size() > 1 && write(record_path_beside_data(options_));
 }
 

@@ -50,9 +50,9 @@ void prepare_process() {
   // the network thread does not wait for the disk when it formats its first Date header.
   tzset();
   signal(SIGPIPE, SIG_IGN);
-  // With a terminal, SIGHUP means that the terminal was closed, and stops the node like Ctrl-C, unless
-  // nohup has set it to be ignored. Without a terminal, SIGHUP usually comes from log rotation tools and
-  // must not stop the node.
+  // If the process has a terminal, SIGHUP means that the terminal was closed. The signal then stops the node
+  // like Ctrl-C, unless nohup has made the process ignore SIGHUP. Without a terminal, SIGHUP usually comes
+  // from log rotation tools and must not stop the node.
   if (!has_terminal()) {
     signal(SIGHUP, SIG_IGN);
   }

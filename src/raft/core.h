@@ -43,9 +43,9 @@ struct ReadReady {
   bool operator==(const ReadReady&) const = default;
 };
 
-// Asks the caller to read entries that are no longer in memory from the log on disk, starting at `first`, and
-// to pass them to Core::fetched(). `peer` is the lagging follower that needs the entries. It is this node
-// itself if the local state machine needs them, for example after a restart.
+// Asks the caller to read entries from the log on disk, starting at `first`, and to pass them to
+// Core::fetched(). The core no longer has these entries in memory. `peer` is the member that needs them:
+// either a lagging follower, or this node if its own state machine needs them, for example after a restart.
 struct FetchRequest {
   Member peer;
   Index first;
@@ -174,15 +174,15 @@ class Core {
   // the leader completes the change automatically, and skips the joint configuration if at most one voter is
   // added or removed.
   //
-  // A change of the voters is rejected unless a majority of the new voters is active and caught up. Without
-  // this check, the cluster could become unable to elect a leader, because a node with an empty log never
-  // votes.
+  // A change of the voters is rejected unless a majority of the new voters is caught up and has responded
+  // within the election timeout. A new voter may still have an empty log, and a node with an empty log never
+  // votes. Without this check, the cluster could therefore become unable to elect a leader.
   [[nodiscard]] std::expected<Index, ChangeRefusal> propose_configuration(const Configuration& next);
 
   // Requests a read barrier (Raft's ReadIndex) on the leader or on a follower. The result appears in
   // Output::reads under the same id. The barrier fails at once if no leader is known or
-  // FlowConfig::max_pending_reads is reached. It fails later if leadership changes before it is confirmed, or
-  // if a follower gets no response from the leader within an election timeout.
+  // FlowConfig::max_pending_reads is reached. It fails later if leadership changes before the barrier is
+  // confirmed, or if a follower gets no response from the leader within an election timeout.
   void read(std::uint64_t read_id);
 
   // Reports that this batch and all earlier ones are stored.
@@ -209,9 +209,10 @@ class Core {
   // that need the discarded entries get a snapshot. The caller must ensure that the state machine has synced
   // `point` (docs/protocol.md, rule 7).
   void compacted(const CompactionPoint& point);
-  // On a leader that is offering snapshots to active peers, returns the oldest offered index. Those peers
-  // will need the entries after that index, so compacting further would force them to fetch one snapshot
-  // after another. The caller decides how long to postpone compaction for them.
+  // On a leader, returns the index of the oldest snapshot that is currently offered to a peer. Only peers
+  // that have responded within the election timeout are considered. Those peers will need the entries after
+  // that index, so compacting further would force them to fetch one snapshot after another. The caller
+  // decides how long to postpone compaction for them.
   [[nodiscard]] std::optional<Index> needed_after_snapshot() const;
 
   // Transfers leadership to `target` as soon as it has the whole log (Raft thesis 3.10). The leader rejects
@@ -230,8 +231,10 @@ class Core {
   // that ends this leader's role as a voter, is always sent at once.
   void commit_news_may_wait(bool allowed);
 
-  // Starts a pre-vote without waiting for the election timeout. Does nothing if this node is the leader or
-  // may not lead. While is_disk_behind() is true, the pre-vote is postponed.
+  // Starts a pre-vote without waiting for the election timeout. Does nothing if this node is the leader,
+  // lacks entry 1, or has campaigning disabled (see may_campaign()). The node must also be a voter in its
+  // last committed configuration or in a later one. While is_disk_behind() is true, the pre-vote is
+  // postponed.
   void campaign();
   // Call this when the connection to the leader is known to be dead (docs/protocol.md, rule 10). This
   // follower drops its lease, so it can grant pre-votes to other nodes until it hears from the leader again.

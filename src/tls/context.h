@@ -30,9 +30,9 @@ class Context {
   [[nodiscard]] static Result<Context> for_server(const Credential& credential);
   // For answering a TLS-ALPN-01 challenge. The only ALPN protocol that it accepts is kAcmeProtocol.
   [[nodiscard]] static Result<Context> for_challenge(const Credential& credential);
-  // For both ends of a connection between nodes. Requires TLS 1.3, and a certificate from the CA in `ca_pem`
-  // or in `other_ca_pem`. Only a client that offers kJoinProtocol may omit its certificate. The CA in
-  // `ca_pem` must have issued `credential`.
+  // For both ends of a connection between nodes. Requires TLS 1.3. This end presents `credential`, which the
+  // CA in `ca_pem` must have issued. The other end must present a certificate from the CA in `ca_pem` or in
+  // `other_ca_pem`. Only a client that offers kJoinProtocol may omit its certificate.
   [[nodiscard]] static Result<Context> for_peers(const Credential& credential, const std::string& ca_pem,
                                                  const std::string& other_ca_pem = {});
   // For a client that verifies the server's certificate against the CAs in `trust`.
@@ -47,7 +47,7 @@ class Context {
   [[nodiscard]] Context with(HostCertificates certificates) const;
 
   // Describes the public certificate if with() has added one. Otherwise describes the context's own
-  // certificate, so the context must then have one.
+  // certificate. Do not call this on a context that has neither.
   [[nodiscard]] CertificateInfo certificate_info() const;
   // Returns true if a client that asks for `host` gets a certificate that is valid for `host`.
   [[nodiscard]] bool is_valid_for_host(const std::string& host) const;
@@ -68,8 +68,8 @@ struct HostCertificates {
     Context context;
   };
   std::optional<Entry> public_certificate;
-  // The certificate that answers a TLS-ALPN-01 challenge. It is presented only to a client that asks for its
-  // host and offers kAcmeProtocol through ALPN.
+  // The certificate that answers a TLS-ALPN-01 challenge. It is presented only to a client that asks for
+  // `challenge->host` and offers kAcmeProtocol through ALPN.
   std::optional<Entry> challenge;
 };
 

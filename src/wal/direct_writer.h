@@ -1,8 +1,9 @@
 // DirectWriter writes to a file with O_DIRECT and O_DSYNC. Such a write bypasses the page cache and is on
 // stable storage when it returns, so one system call replaces a write and a sync.
 //
-// Direct writes must cover whole blocks. The existing bytes at the start of the first block are therefore
-// taken from the previous write's buffer, or read from the file. Private to src/wal. Not thread-safe.
+// Direct writes must cover whole blocks. If the new data begins in the middle of a block, the existing bytes
+// at the start of that block must be written again. They are taken from the previous write's buffer, or read
+// from the file. Private to src/wal. Not thread-safe.
 #pragma once
 
 #include <array>

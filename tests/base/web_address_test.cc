@@ -1,5 +1,5 @@
-// Tests parsing and formatting of the address at which browsers reach a node, as it appears in flags and
-// announcements.
+// Tests parsing and formatting of the address at which browsers reach a node. The address appears in a node's
+// flags, and among the addresses that each node announces to the cluster.
 #include "base/net/web_address.h"
 
 #include <gmock/gmock.h>

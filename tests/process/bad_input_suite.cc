@@ -27,8 +27,9 @@ namespace {
 
 using ::testing::HasSubstr;
 
-// Fetches all pages of a list and appends one line for each item. The page tokens, and the log positions at
-// which the pages were read, are left out, because maintenance commands change them.
+// Fetches all pages of a list and appends one line for each item. The tests compare these lines to detect
+// changes. The lines omit the page tokens and the log positions at which the pages were read, because
+// maintenance commands change those values even if the list stays the same.
 template <class Request, class Call, class Items>
 void append_pages(std::vector<std::string>& lines, const std::string& label, Request request,
                   const Call& call, const Items& items) {
@@ -78,8 +79,8 @@ void append_visible_state(std::vector<std::string>& lines, client::Client& clien
 
 class BadInputSuite : public ::testing::Test {
  protected:
-  // Creates sent, received, read, unread and deleted messages, so that each kind of unwanted change is
-  // detectable.
+  // Creates messages of every kind (sent, received, read, unread and deleted), so that the tests can detect
+  // any change that bad input makes to them.
   BadInputSuite() {
     cluster_.wait_for_leader();
     client_ = cluster_.client();

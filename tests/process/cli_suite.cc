@@ -158,8 +158,8 @@ TEST_F(CliSuite, ReportsUnavailableWithoutMajorityAndAgeOfStaleReads) {
     const auto status = cluster_.status(last);
     return status && !status->writable();
   }));
-  // If the timeout expires in the middle of an attempt, the outcome is unknown (exit code 4). The command is
-  // then repeated.
+  // If the timeout expires in the middle of an attempt, the outcome is unknown (exit code 4). The test
+  // expects a refusal (exit code 3), so it runs the command again in that case.
   const auto expect_unavailable = [&](const std::vector<std::string>& arguments) {
     CliResult result = ann_.run(arguments);
     for (int again = 0; again < 2 && result.exit_code == 4; ++again) {
@@ -194,8 +194,8 @@ TEST_F(CliSuite, RetryWithPrintedRequestIdSendsOnlyOnce) {
   EXPECT_THAT(lines_of(bob_.run({"inbox"}).out), SizeIs(1));
 }
 
-// The first attempt reaches the node, but its reply is lost. The proxy passes replies again once the CLI
-// reports that it is retrying.
+// The first attempt reaches the node, but its reply is lost. Once the CLI has reported that it is retrying,
+// the proxy stops dropping replies.
 TEST_F(CliSuite, J22_LostReplyIsReportedAsUnknownUntilRetrySucceeds) {
   FaultyProxy proxy(cluster_.client_address(cluster_.wait_for_leader()));
   const CliRunner through_proxy(to_string(proxy.address()));
@@ -269,7 +269,8 @@ TEST_F(CliSuite, BadInputIsRefusedWithMessageNamingTheLimit) {
 }
 
 // A user may list a peer port by mistake, such as 7701 instead of 7700. The CLI picks its first server at
-// random, so the test sends several messages.
+// random. The test therefore sends several messages, so that at least one of them is likely to try the peer
+// port first.
 TEST_F(CliSuite, SkipsPeerPortInServerListAndReportsItIfAlone) {
   const std::string peer_port = to_string(cluster_.listen_addresses(1).at(1));
   ann_.set_servers(peer_port + "," + cluster_.servers({2}));

@@ -24,8 +24,8 @@ namespace {
 
 using ::testing::IsEmpty;
 
-// A FIFO that the test holds open for both reading and writing, so that it keeps its content while nodes open
-// and close it.
+// A FIFO that the test holds open for both reading and writing. The FIFO therefore keeps its content even
+// when a node closes it.
 class NamedPipe {
  public:
   NamedPipe() {

@@ -29,10 +29,11 @@ std::string without_file_name(const std::string& body, std::vector<File> files, 
   if (is_list) {
     return join_file_names(files);
   }
-  // A message that was sent without text has the list of its files' names as its body. `is_list` misses such
-  // a list if one of the files was deleted before format 4, because that file's name stayed in the body but
-  // is no longer known. So if one of the message's files was deleted earlier, search the body for just the
-  // name of the file that is being deleted now.
+  // A message that was sent without text has the list of its files' names as its body. The comparison above
+  // does not recognize such a list if one of the files was deleted before state format 4. That deletion
+  // erased the name from the file's metadata but left it in the body, so join_file_names() cannot reproduce
+  // the body. Therefore, if one of the message's files was deleted earlier, search the body for just the name
+  // of the file that is being deleted now.
   const std::size_t at =
       (kNameSeparator + body + kNameSeparator).find(kNameSeparator + name + kNameSeparator);
   if (had_deleted_files && at != std::string::npos) {

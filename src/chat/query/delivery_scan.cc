@@ -24,8 +24,8 @@ Notice notice_of_send(const MessageFacts& message) {
 }
 
 // Holds the messages that one scan has found in one room, except for thread-only replies, and builds the
-// notices for the members who are notified of all messages. Sharing this list makes the time roughly
-// proportional to (messages + members) instead of (messages * members).
+// notices for the members who are notified of all messages. All those members share one list, so the running
+// time is roughly proportional to (messages + members) instead of (messages * members).
 class RoomMessageList {
  public:
   // The messages must be added in order of id, and must outlive the list.
@@ -88,8 +88,8 @@ class NoticeCollector {
   }
   void add_edit(const DeliveryQueries::Edit& edit);
 
-  // Returns how many pairs of a message and an account or hook have been examined so far. This measures the
-  // scan's work, which ScanLimits::max_pairs limits.
+  // Returns how many (message, account) and (message, hook) pairs have been examined so far. This number
+  // measures the scan's work, and is limited by ScanLimits::max_pairs.
   [[nodiscard]] std::size_t pair_count() const { return pair_count_; }
   // Returns the notices in order of their first position.
   [[nodiscard]] std::vector<AddressedNotice> finish();
@@ -237,7 +237,7 @@ void NoticeCollector::add_edit(const DeliveryQueries::Edit& edit) {
   for (const Member& member : candidates) {
     if (rules_.edit_notifies(*message, member, edit.position, edit.position)) {
       // The notice needs the time of this edit, but the state has only the time of the message's latest edit.
-      // That time is used instead, because the two edits are almost always the same one.
+      // Use the time of the latest edit, because this edit is almost always the latest one.
       add_push(member.membership.account, {.conversation = room,
                                            .topic = edit.message,
                                            .is_edit = true,
@@ -282,8 +282,9 @@ std::vector<AddressedNotice> NoticeCollector::finish() {
   return notices;
 }
 
-// Measures how much wall time the messages of one scan span. It tracks the lowest and the highest time
-// instead of the first and the last, because the wall clock can go back when the leader changes.
+// Measures the wall time between the earliest and the latest message of one scan. It tracks the lowest and
+// the highest time instead of the first and the last, because the wall clock can go back when the leader
+// changes.
 class SendTimeSpan {
  public:
   // Adds the time, and returns the difference between the highest and the lowest time so far.

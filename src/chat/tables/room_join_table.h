@@ -13,8 +13,8 @@ namespace parley::chat {
 struct PendingJoin {
   RoomId room;
   AccountId account;
-  // Whether the account's invitation lists the room. If not, the account joins only if the room is still a
-  // default room.
+  // True if the room is named in the account's invitation. Otherwise the join was queued because the room was
+  // a default room, and the account joins only if the room is still a default room when the task runs.
   bool is_invited = false;
 };
 

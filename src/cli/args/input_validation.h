@@ -1,5 +1,6 @@
-// Checks of user input that need no node: the syntax of names, sizes, invalid UTF-8 and blank messages. They
-// let a command fail before it makes a call or shows another prompt. The nodes enforce all other rules.
+// Functions that check user input without contacting a node. They reject malformed names, input of the wrong
+// size, invalid UTF-8 and blank messages. They let a command fail before it makes a call or shows another
+// prompt. The nodes enforce all other rules.
 #pragma once
 
 #include <cstddef>

@@ -13,8 +13,8 @@ struct SetupArgs {
   // The options are parsed directly into this request, except for `request.join` and `request.restore`. The
   // command fills in those two later, from the fields below and from the operator's answers to its questions.
   setup::Request request;
-  // The value of --join. It is a list, because a value that was wrapped when the operator copied it arrives
-  // as several words.
+  // The value of --join. It is a list, because the value may have been split across lines in the text from
+  // which the operator copied it. Such a value arrives as several words.
   std::vector<std::string> join_words;
   setup::RestoreRequest restore;
   bool is_rehearsal = false;

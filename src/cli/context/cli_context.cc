@@ -19,8 +19,8 @@ namespace {
 
 constexpr const char* kDefaultServer = "127.0.0.1:7700";
 // A call gives up after all servers have refused connections for this long, unless it is a write whose
-// outcome is unknown. The user gets a quick error, but a node that is just starting has time to open its
-// port.
+// outcome is unknown. The timeout is short enough to give the user a quick error, and long enough for a
+// starting node to open its port.
 constexpr std::chrono::milliseconds kAllUnreachableTimeout{1'000};
 
 base::Error profile_error(std::string message) {

@@ -1,5 +1,6 @@
-// Carries out a plan, up to and including the start of the node. For a join, it also waits for the first
-// contact with the cluster. Used only on the main thread.
+// Carries out the Plan that `parley setup` has made for this machine (see plan.h), up to and including the
+// start of the node. For a join, it also waits for the first contact with the cluster. Used only on the main
+// thread.
 #pragma once
 
 #include <optional>

@@ -184,9 +184,9 @@ class Completion {
     return {};
   }
 
-  // Records in the summary which kind of certificate the node uses. With ACME, it may first wait for the
-  // public certificate. Ctrl-C ends that wait without failing the setup, because the chat works without that
-  // certificate.
+  // Records in the summary which kind of certificate the node uses. With ACME, this function may first wait
+  // for the public certificate. Ctrl-C ends that wait without failing the setup, because the chat works
+  // without that certificate.
   void describe_certificate() {
     summary_.ca_file = tls::ca_certificate_file(machine_.paths.tls);
     summary_.why_private_ca = plan_.why_private_ca;

@@ -29,8 +29,9 @@ class GrpcReflection {
   class Session;
   const std::size_t max_streams_;
   std::size_t streams_ = 0;
-  // Caches the serialized descriptors by file name, because serializing one costs the node far more than
-  // requesting it costs a client.
+  // Caches the serialized descriptors by file name. A descriptor is cheap for a client to request, but
+  // expensive for the node to serialize. Without the cache, a client could keep the node busy with little
+  // effort.
   std::map<std::string, std::string> descriptors_;
 };
 

@@ -8,8 +8,8 @@
 
 namespace parley::importer {
 
-// The size limit for a MarkdownWriter that must not cut off any text. The History splits long messages
-// instead.
+// The size limit for a MarkdownWriter that must not cut off any text. The importer later splits a message
+// that is too long into several messages (see message_limits.h).
 inline constexpr std::size_t kUnlimitedTextBytes = std::numeric_limits<std::size_t>::max();
 
 // Whether the text has characters that a MarkdownWriter removes.

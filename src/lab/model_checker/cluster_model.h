@@ -92,9 +92,9 @@ class ClusterModel {
   };
 
   void list_inputs(const ClusterState& state, NodeIndex actor, std::vector<Input>& inputs) const;
-  // Returns the lowest term that a node may be in after taking a step. Steps that would leave their node in a
-  // lower term are not explored. If Reductions::term_order is on, the result is the highest term of any node.
-  // Otherwise the result is 0.
+  // Returns the term below which the search explores no steps: a step is skipped if the node that takes it
+  // ends up in a lower term. If Reductions::term_order is on, the result is the newest term that any node has
+  // reached in `state`. Otherwise the result is 0, so no step is skipped for its term.
   [[nodiscard]] std::uint8_t open_term(const ClusterState& state) const;
   void verify_term_order(NodeStateId before, const Step& step, const Transition& transition);
   [[nodiscard]] std::expected<ClusterState, Problem> take(const ClusterState& before, const Step& step,

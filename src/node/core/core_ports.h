@@ -1,6 +1,6 @@
 // CorePorts is the interface through which the core loop acts on the rest of the node. ReplicaCorePorts
-// implements it with threads, and the simulator with scheduled events. No method blocks. Called only on the
-// core thread.
+// implements it with threads. The simulator implements it with scheduled events. No method blocks. Called
+// only on the core thread.
 #pragma once
 
 #include <cstdint>
@@ -35,8 +35,8 @@ class CorePorts : public SnapshotPorts {
   virtual void on_bootstrapped(const raft::BootstrapRecord& record) = 0;
   // Called once, when this node learns that it was permanently removed from the cluster.
   virtual void on_removed() = 0;
-  // Called once, when this node's log has lost acknowledged entries and the cluster can do without the node.
-  // The node must then restart, and delete its log and state (rule 14).
+  // Called once, when this node's log has lost acknowledged entries and the cluster no longer depends on that
+  // log. The node must then restart, and delete its log and state (rule 14).
   virtual void request_wipe_and_rejoin() = 0;
   // Stores each member's durable position in this node's log (rule 14). That is the position up to which the
   // member's log is known to be synced. Returns false if the caller must retry later.

@@ -17,7 +17,7 @@ struct BackupReader {
   std::function<std::expected<backup::Contents, std::string>(const backup::Unpacker::Sink&)> read;
 };
 
-// Restores the backup that `reader` supplies into `data_folder`, as the node `id`. Fails without changing
+// Reads a backup from `reader`, and restores it into `data_folder` as the node `id`. Fails without changing
 // anything if the folder already holds a node's data. The error is a message for the operator.
 [[nodiscard]] std::expected<backup::Contents, std::string> restore_backup(wal::FileSystem& files,
                                                                           const BackupReader& reader,

@@ -61,9 +61,9 @@ class WriteForwarder {
   void on_reply(const raft::Member& from, ForwardReply reply);
   void on_link_up(SteadyTime now);
   void on_link_down(const raft::Member& peer, SteadyTime now);
-  // Sets the free-space level by which writes are admitted. At SpaceLevel::critical, the leader refuses all
-  // client writes except those that free space. At SpaceLevel::exhausted, it refuses those too. `reason` is
-  // the error message for the clients.
+  // Sets the space level, which determines which writes are accepted. At SpaceLevel::critical, the leader
+  // refuses all client writes except those that release disk space. At SpaceLevel::exhausted, it refuses
+  // those too. `reason` is the error message for the clients.
   void set_space_level(SpaceLevel level, std::string reason);
   // Passes the log's new status, such as a change of leader, to this class. Call this whenever
   // LogOutput::status_changed is set.
@@ -134,7 +134,7 @@ class WriteForwarder {
 void finish(PendingWrite& write, chat::CommandResult result);
 void finish(WriteResults& results);
 // Completes a write with an error. The outcome is unknown if any attempt may have reached a leader's log and
-// has no result. Otherwise the outcome is refused.
+// has no result. Otherwise the write is reported as refused.
 void fail(PendingWrite& write, base::Code code, std::string reason, std::string message);
 void fail(PendingWrite& write, base::NodeProblem trouble, std::string message);
 

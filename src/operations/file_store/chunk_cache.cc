@@ -16,8 +16,8 @@
 namespace parley::operations {
 namespace {
 
-// Each chunk takes at least this much of the cache file, which limits the in-memory index to about 1% of the
-// file's size.
+// Each chunk takes at least this much of the cache file. This minimum limits the number of cached chunks, and
+// so keeps their in-memory index to about 1% of the file's size.
 constexpr std::uint64_t kMinExtentBytes = 16UL * 1024;
 constexpr std::chrono::hours kCachePurgeInterval{8};
 

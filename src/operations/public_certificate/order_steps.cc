@@ -60,8 +60,9 @@ void back_off_or_forget_account(StepContext& context, std::string_view action, c
 }
 
 // Schedules the next poll of the order's status, with a wait that grows while the order makes no progress.
-// Abandons the order after an hour without progress. An order that may have been finalized gets a day,
-// because replacing it could yield a second certificate.
+// Abandons the order after an hour without progress. If the order may have been finalized, the limit is a day
+// instead. The ACME server may still issue the certificate of such an order, and a new order would then yield
+// a second certificate.
 void poll_later(StepContext& context, std::int64_t retry_after_s) {
   if (context.stalled_s > (context.state.order.key_pem.empty() ? kOrderTimeout_s : tls::kDay_s)) {
     abandon_order(context, {.message = "the ACME server has stopped working on it"});

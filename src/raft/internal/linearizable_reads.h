@@ -15,8 +15,8 @@ void release_confirmed_reads(CoreState& state);
 // On a follower, sends the leader one request for all waiting reads, unless a request is in flight. Called
 // each time the core produces an Output.
 void request_reads(CoreState& state);
-// On a follower, resends an unanswered request at the heartbeat interval, and fails its reads after an
-// election timeout.
+// On a follower, resends an unanswered request at the heartbeat interval, and fails the reads in that request
+// if it is still unanswered after an election timeout.
 void tick_reads(CoreState& state);
 
 void handle(CoreState& state, const Message& message, const ReadIndexRequest& request);

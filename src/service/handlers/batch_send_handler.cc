@@ -49,8 +49,9 @@ struct BatchSend {
   // One result for each message. Each write's callback sets only its own element, so no lock is needed.
   std::vector<WriteResult> results;
   std::atomic<std::size_t> pending_count{0};  // Writes of the current group that have no result yet.
-  // After this time, all remaining messages are proposed at once, so that the call meets its deadline even
-  // with a slow disk or network.
+  // Until this time, the messages are proposed in small groups, one group after the other. After this time,
+  // all remaining messages are proposed at once, so that the call meets its deadline even with a slow disk or
+  // network.
   node::Deadline in_groups_until;
 };
 using BatchSendPtr = std::shared_ptr<BatchSend>;
@@ -152,8 +153,9 @@ void send_all(const BatchSendPtr& batch, const chat::Principal& principal) {
   send_group(batch, principal, 0);
 }
 
-// Handles a call whose session has ended. Messages that were sent earlier get their stored results, and the
-// others are refused (rule 5).
+// Handles a call whose session has ended. The call may be a retry, so some of its messages may have been sent
+// while the session was still valid. Those messages get their stored results, and the others are refused
+// (rule 5).
 void respond_from_stored_results(const BatchSendPtr& batch, const chat::SessionHash& session,
                                  chat::Reader& reader) {
   for (std::size_t message_index = 0; message_index < batch->messages.size(); ++message_index) {

@@ -34,8 +34,8 @@ class Uploader {
   void create_account();
   void create_file();
   void store_chunk(const Upload& upload);
-  // Calls `then` at once on a leader, and after a read barrier on any other node, unless the attempt ends
-  // first.
+  // Calls `then` once this node knows the cluster's current configuration: at once on a leader, and after a
+  // read barrier on any other node. If the upload attempt ends first, `then` is not called.
   void once_membership_is_current(std::move_only_function<void()> then);
   // `position` is the position of the entry that marked the chunk as stored.
   void acknowledge(const Upload& upload, base::Position position);

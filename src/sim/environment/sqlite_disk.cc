@@ -159,8 +159,8 @@ struct SqliteDisk::State::Calls {
     return *got == wanted.size() ? SQLITE_OK : SQLITE_IOERR_SHORT_READ;
   }
 
-  // Returns true if the file already has these bytes at this offset. The simulated disk allows such a write
-  // even when it is full, because the write needs no new space.
+  // Returns true if the file already has these bytes at this offset. Writing the same bytes again needs no
+  // new space, so write() allows that even when the simulated disk is full.
   static bool already_contains(sqlite3_file* file, const void* bytes, int size, sqlite3_int64 at) {
     std::string existing(static_cast<std::size_t>(size), '\0');
     return read(file, existing.data(), size, at) == SQLITE_OK &&

@@ -12,8 +12,8 @@ namespace parley::webhooks {
 
 struct ByteMark {
   bool is_literal = false;  // The byte must not act as markup.
-  // The byte continues a link, code or a mention, so no emphasis marker such as "*" may be inserted before
-  // it.
+  // The byte is part of a link, a code span or a mention, and is not its first byte. No emphasis marker such
+  // as "*" may be inserted before such a byte.
   bool is_attached = false;
   Style style;
 };

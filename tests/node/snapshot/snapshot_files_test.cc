@@ -12,8 +12,8 @@
 namespace parley::node::testing {
 namespace {
 
-// Syncing more data at a time would delay the log's syncs on the same disk, and syncing less would slow the
-// transfer.
+// The receiver of a snapshot syncs once for every 2 MiB. Larger syncs would delay the log's syncs on the same
+// disk, and smaller ones would slow the transfer.
 TEST(SnapshotFilesTest, SyncsIncomingSnapshotOnceForEveryTwoMebibytes) {
   constexpr std::uint64_t kPiecesPerSync = 16;
   sim::FaultyFileSystem disk(1);

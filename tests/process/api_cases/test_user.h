@@ -12,8 +12,8 @@
 
 namespace parley::testing {
 
-// Points to the API through which the users make their calls. A suite may replace `api` between two steps, to
-// send the next step to other nodes.
+// Points to the API through which each TestUser makes its calls. A suite may replace `api` between two steps
+// of a test case, to send the calls of the next step to other nodes.
 struct CaseContext {
   ApiUnderTest* api = nullptr;
 };

@@ -22,11 +22,12 @@ struct DocPage {
 };
 
 // Reads the commands of every fenced block that contains `word`. A line that starts with "$ " is a command,
-// and a trailing backslash continues it on the next line. The lines up to the next command are its output.
+// and a trailing backslash continues it on the next line. A command's output consists of the lines between
+// that command and the next one.
 [[nodiscard]] DocPage read_doc_page(const std::string& markdown, std::string_view word);
 
-// Runs all commands in a single bash process, so that variables carry over. They run in `folder`, with no
-// input. Returns each command's combined stdout and stderr.
+// Runs all commands in a single bash process, so that variables carry over. The commands run in `folder`,
+// with no input. Returns each command's combined stdout and stderr.
 [[nodiscard]] std::vector<std::string> run_doc_commands(const std::vector<DocCommand>& commands,
                                                         const std::filesystem::path& folder);
 

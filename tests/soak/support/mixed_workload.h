@@ -32,8 +32,9 @@ struct MixedWorkloadOptions {
   std::uint32_t devices = 1;  // The number of devices of each user.
   OperationMix mix;
   std::uint64_t seed = 1;
-  // If not empty, each user's second device calls only one of these nodes, even while that node is cut off.
-  // The nodes are assigned to the users round-robin.
+  // If this list is not empty, each user's second device is tied to one node from the list. The device sends
+  // all its calls to that node, even while the node is cut off. The nodes are assigned to the users
+  // round-robin.
   std::vector<int> single_nodes;
   std::size_t padding_bytes = 0;  // Added to each message body.
 };

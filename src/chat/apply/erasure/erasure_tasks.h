@@ -1,5 +1,5 @@
-// ErasureTasks carries out one bounded step of a task that follows an erasure, the deletion of a room, or the
-// start of a retention pass. Private to chat, and used only on the apply thread.
+// ErasureTasks carries out one bounded step of a task. Its tasks are created when an account is erased, a
+// room is deleted, or a retention pass starts. Private to chat, and used only on the apply thread.
 #pragma once
 
 #include <cstddef>
