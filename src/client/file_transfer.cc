@@ -84,8 +84,8 @@ class ChunkCalls {
   std::deque<Call> calls_;
 };
 
-// Makes one call for each chunk of `file`. `fill` completes each request, and `on_response` receives the
-// responses in order. Stops at the first error.
+// Makes one call for each chunk of `file`. This function sets the file id and the offset in each request, and
+// `fill` sets any other fields. `on_response` receives the responses in order. Stops at the first error.
 template <class Request, class Response>
 base::Result<void> for_each_chunk(Client& client, const v1::File& file, const CallOptions& call, auto fill,
                                   auto on_response) {

@@ -20,8 +20,8 @@ struct Refused {
   base::Error error;
 };
 
-// The write may have taken effect, or may still do so. To find out, retry it with this request id, which is
-// safe for 24 hours.
+// The write may have taken effect, or may still do so. To find out, retry the write with `request_id`. For 24
+// hours, such a retry is safe: it has no second effect.
 struct Unknown {
   base::Error error;
   std::string request_id;  // Empty if the method has no request id.

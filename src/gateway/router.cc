@@ -41,9 +41,9 @@ node::Deadline deadline_or_default(const std::optional<node::Deadline>& wanted) 
                          std::chrono::milliseconds(base::kDefaultDeadline_ms));
 }
 
-// Passes the handle of a stream's producer to the stream's exchange. Runs on the network thread. Does nothing
-// if the stream has ended, because an HTTP/1.1 connection may already be serving another stream, whose handle
-// must not be replaced.
+// Passes `handle`, which keeps a stream open, to the stream's exchange. Runs on the network thread. Does
+// nothing if the stream has ended. An HTTP/1.1 connection uses one exchange for all its requests, so the
+// exchange may by then be serving another stream, whose handle must not be replaced.
 void keep_handle(const std::weak_ptr<Exchange>& weak, service::Outbox& outbox,
                  std::unique_ptr<service::StreamHandle> handle) {
   if (const auto exchange = weak.lock(); exchange && !outbox.has_ended()) {
@@ -227,8 +227,8 @@ void Router::refresh_origins() {
     members.push_back(peer.http_address);
   }
   // Do not cache the members' HTTP addresses while some are still unknown. The list goes into the web app's
-  // Content-Security-Policy, so a tab that loads an outdated list cannot connect to the missing nodes until
-  // it is reloaded.
+  // Content-Security-Policy, so a tab that receives an incomplete list cannot connect to the missing nodes
+  // until the user reloads the tab.
   const bool has_all_addresses = !members.empty() && std::ranges::none_of(members, &std::string::empty);
   origins_expire_at_ = now + (has_all_addresses ? kOriginsCacheTime : std::chrono::milliseconds(0));
   origin_policy_->set_members(members);
@@ -410,8 +410,8 @@ std::shared_ptr<MessageReceiver> Router::open_message_stream(const std::shared_p
   const auto dialect = Dialect::detect(head, service::MethodKind::server_stream);
   if (is_native_grpc(head) && find_rpc_method(head.path) == nullptr &&
       std::ranges::find(kReflectionPaths, head.path) == kReflectionPaths.end()) {
-    // Reject an unknown method now, because a streaming client may wait for a response before it ends its
-    // request.
+    // Reject an unknown method as soon as the headers have arrived. The normal routing waits for the end of
+    // the request, but a streaming client may wait for a response before it ends its request.
     exchange->respond(make_rejection(head, 404, no_such_method(head.path)));
     return nullptr;
   }
@@ -436,8 +436,8 @@ Response Router::make_rejection(const Request& head, unsigned status, const base
     return hook_error_response(error);
   }
   Response response = rejection_response(head, status, error);
-  // Add CORS headers, so that a web app that was loaded from another node can read the error. That is
-  // impossible before serve(), because the members' origins are unknown until then.
+  // Add CORS headers, so that a web app that was loaded from another node can read the error. The headers
+  // cannot be added before serve() is called, because the members' origins are unknown until then.
   if (targets_ && head.has_header("origin")) {
     refresh_origins();
     add_cors_headers(response, origin_policy_->cors_origin(head));
@@ -457,8 +457,9 @@ Response Router::serve_health_or_web_app(const Request& request) {
   }
   if (auto file = web_app_.get(request, origin_policy_->connect_sources(),
                                options_.tls_policy.certificate_manager != nullptr)) {
-    // Browsers apply HSTS to all ports of a host name, so send it only if the chat has that name to itself:
-    // the advertised address has no path, and the request's Host is that name without a port.
+    // Browsers apply HSTS to all ports of a host name, so send the header only if no other site seems to
+    // share the chat's host name. That is the case if the advertised address has no path, and the request's
+    // Host is the advertised host name without a port.
     const base::WebAddress& advertised = options_.advertise;
     if (options_.tls_policy.requires_tls() && advertised.path == "/" && !advertised.host_port.is_loopback() &&
         request.header("host") == advertised.host_port.host) {

@@ -44,8 +44,8 @@ struct Assertion {
 };
 
 // Verifies the assertion with the registered Passkey::public_key, and returns the authenticator's sign count.
-// Synchronized passkeys usually report zero, so the count cannot prevent a replay, and the caller must accept
-// each challenge only once.
+// A count that rises with each login would reveal a replayed assertion, but synchronized passkeys usually
+// report zero. To prevent a replay, the caller must therefore accept each challenge only once.
 [[nodiscard]] Result<std::uint32_t> verify_assertion(const RelyingParty& party, std::string_view challenge,
                                                      std::string_view public_key, const Assertion& assertion);
 

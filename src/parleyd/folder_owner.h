@@ -19,10 +19,10 @@ struct FolderOwner {
 // Returns the owner of `folder` if this process runs as root and the folder belongs to another user.
 [[nodiscard]] std::optional<FolderOwner> other_owner_of(const std::string& folder);
 
-// This function has an effect only if root runs the process on another user's data folder. That user then
-// owns every file that the process creates after the call. Where the system allows it, the process keeps
-// root's permissions, so it can still read a backup that belongs to root. Prints a warning if the process
-// cannot create files as that user.
+// Makes the owner of `data_folder` the owner of every file that the process creates after this call. This has
+// an effect only if the process runs as root and the folder belongs to another user. Where the system allows
+// it, the process keeps root's permissions, so it can still read a backup that belongs to root. Prints a
+// warning if the process cannot create files as that user.
 //
 // As an exception, the function does nothing if the subfolder `log` belongs to root, because that shows that
 // the node normally runs as root.

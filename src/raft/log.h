@@ -33,8 +33,8 @@ class Log {
   // Returns nullopt if `index` is before the compaction point or after the last entry.
   [[nodiscard]] std::optional<Term> term_at(Index index) const;
   [[nodiscard]] bool matches(Index index, Term term) const { return term_at(index) == term; }
-  // Returns true if a log with this last index and term is at least as up to date as this log (Raft
-  // thesis 3.6.1).
+  // Returns true if another log, whose last entry has index `other_last` and term `other_last_term`, is at
+  // least as up to date as this log (Raft thesis 3.6.1).
   [[nodiscard]] bool is_up_to_date(Index other_last, Term other_last_term) const;
   // Returns the largest index at or below `from` whose term is at most `term`, or the compaction point if
   // there is none. After a rejected append, this skips whole runs of conflicting entries at once.

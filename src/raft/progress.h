@@ -4,8 +4,8 @@
 //   probe      The leader does not know where the logs match. It sends one append at a time until the peer
 //              accepts one.
 //   replicate  The logs match. The leader pipelines appends, up to the limits of the in-flight window.
-//   snapshot   The peer needs compacted entries. The leader sends only snapshot offers, until the peer
-//              acknowledges an index that the log still covers.
+//   snapshot   The peer needs compacted entries. The leader sends only offers of a snapshot
+//              (SnapshotOffer), until the peer acknowledges an index that the log still covers.
 //
 // Lost appends and offers are detected through the periodic heartbeats. If the peer responds to such a
 // heartbeat while an append or offer that was sent before it is still unacknowledged, the leader probes or
@@ -55,9 +55,10 @@ struct Progress {
   Index match;              // The peer has stored the leader's log up to this index.
   Index next;               // The first index of the next append.
   bool probe_sent = false;  // In the probe state: an append is in flight.
-  // The round of the first periodic heartbeat that was sent after the unacknowledged append or snapshot
-  // offer, or zero if there is none. If the peer responds to this heartbeat or a later one before it
-  // acknowledges the append or offer, that earlier message may have been lost, and the leader retries.
+  // While an append or snapshot offer is unacknowledged, this is the number (`round`) of the first periodic
+  // heartbeat that was sent after it. Zero if no such heartbeat has been sent. If the peer responds to this
+  // heartbeat or a later one before it acknowledges the append or offer, that earlier message may have been
+  // lost, and the leader retries.
   std::uint64_t awaited_round = 0;
   // An empty append is due, to find out whether the earlier appends arrived or to carry the commit index.
   bool wants_empty_append = false;

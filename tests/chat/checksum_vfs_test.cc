@@ -53,9 +53,9 @@ class ChecksumVfsTest : public ::testing::Test {
     database.exec("PRAGMA wal_checkpoint(PASSIVE)");
   }
   // Flips one bit in every page of the database. The first page is skipped, because it holds the file header,
-  // which SQLite needs to open the database. The bit is in byte 7, the page's count of fragmented bytes. A
-  // flip in the page's unallocated space could go unreported, because ChecksumVfs also accepts a page that
-  // matches its checksum once that space is zeroed.
+  // which SQLite needs to open the database. The bit is in byte 7, the page's count of fragmented bytes. That
+  // byte is chosen because it is never in the page's unallocated space, where a flip could go unreported:
+  // ChecksumVfs also accepts a page that matches its checksum once that space is zeroed.
   void flip_bits() const {
     std::fstream file(options_.path, std::ios::in | std::ios::out | std::ios::binary);
     const auto size = static_cast<std::streamoff>(std::filesystem::file_size(options_.path));
@@ -146,8 +146,8 @@ TEST_F(ChecksumVfsTest, RestoredOlderCopyIsNotDamage) {
 
 // Another program changes the state and deletes SQLite's WAL. Without that WAL, ChecksumVfs cannot tell which
 // pages have changed, so the next process run discards all stored checksums. That run writes new checksums to
-// only some blocks of the checksum file. The outdated checksums in the other blocks must not be trusted after
-// a further restart.
+// only some blocks of the checksum file. If the discarded checksums stayed in the other blocks, a further
+// restart would load and trust them. That must not happen.
 TEST_F(ChecksumVfsTest, DiscardedChecksumsAreNotReloadedAfterRestart) {
   grow_database();
   machine_.reset();
@@ -210,8 +210,9 @@ TEST_F(ChecksumVfsTest, CheckpointByAnotherProcessWhileOpenIsNotDamage) {
 }
 
 // After a failed sync, the kernel may drop the pages that a checkpoint wrote. An open reader keeps SQLite's
-// WAL index alive, and that index still counts the pages as checkpointed. Reopening the state must write the
-// pages again nevertheless. The test simulates the loss by restoring the file's earlier contents.
+// WAL index alive, and that index still counts the pages as checkpointed. SQLite by itself would therefore
+// not write the pages again, but reopening the state must do so. The test simulates the loss by restoring the
+// earlier contents of the database file.
 TEST_F(ChecksumVfsTest, RewritesPagesThatAFailedSyncLost) {
   const auto read_file = [this] {
     std::ifstream file(options_.path, std::ios::binary);

@@ -346,8 +346,9 @@ TEST_F(RequestBodyBudget, LimitsLargeBodiesInTotalButAdmitsSmallBodies) {
   const User alice = api_.create_account("alice");
   auto unfinished = send_unfinished_body();
   EXPECT_TRUE(wait_until([&] {
-    // If the gateway is still reading the unfinished body when a message arrives, it can reject that body
-    // instead of the message. The test must then send the body again.
+    // The unfinished body and a message together exceed the budget. If the message arrives while the gateway
+    // is still reading the unfinished body, the gateway can reject that body instead of the message. The test
+    // must then send the unfinished body again.
     if (has_response(*unfinished)) {
       unfinished = send_unfinished_body();
       return false;

@@ -97,8 +97,8 @@ TEST_F(BarrierReadsTest, ShortDeadlinesDoNotDelayACallerWithALongDeadline) {
   EXPECT_EQ(node_.reads_in_flight(), 0U);
 }
 
-// "patient" and "hasty" both have time left when their shared read starts, but it ends after the deadline of
-// "hasty".
+// "patient" and "hasty" both have time left when their shared read starts, but the read ends after the
+// deadline of "hasty".
 TEST_F(BarrierReadsTest, EachCallerInABatchKeepsItsOwnDeadline) {
   start_read("first", seconds(10));
   start_read("patient", seconds(10));

@@ -50,8 +50,8 @@ TEST_F(BatchSendTest, MessagesGetPositionsInRequestOrder) {
   EXPECT_THAT(received(), ElementsAre("one", "two", "three"));
 }
 
-// SendMessages submits its messages in groups, and continues on the executor after each group. This executor
-// records how many writes the node has received by then.
+// SendMessages submits its messages in groups, and posts a task to the executor when a group has finished.
+// For each task, this executor records how many writes the node has received so far.
 class GroupRecorder : public service::Executor {
  public:
   explicit GroupRecorder(const LocalNode& node) : node_(node), writes_before_(node.writes()) {}
@@ -87,8 +87,9 @@ TEST_F(BatchSendTest, LargeCallIsProposedInGroupsWhileAnotherSessionIsActive) {
   EXPECT_THAT(groups_after_a_send_by(alice_), ElementsAre(70U));
 }
 
-// SendMessages submits its messages in groups, and continues on the executor after each group. This executor
-// never runs its tasks, so the call stays in progress after its first group.
+// SendMessages submits its messages in groups, and posts a task to the executor when a group has finished.
+// That task submits the next group. This executor never runs its tasks, so the call stays in progress after
+// its first group.
 class PausedExecutor : public service::Executor {
  public:
   void post(std::move_only_function<void()> task) override { tasks.push_back(std::move(task)); }

@@ -1,5 +1,5 @@
-// wait_until() polls for a condition. Tests use it, and no sleep loop of their own, when they cannot be
-// notified of a change. Thread-safe.
+// wait_until() polls for a condition. A test that cannot be notified of a change uses this function instead
+// of writing its own sleep loop. Thread-safe.
 #pragma once
 
 #include <chrono>

@@ -166,7 +166,8 @@ CommandResult CommandExecutor::apply(const MarkRead& command) {
   const AccountId reader = command.principal.account;
   CommandResult result = done(reader);
   // The newly read messages, grouped by sender, so that each sender can be notified. If the sender has
-  // deleted a message or no longer exists, the message is listed under the id zero instead.
+  // deleted a message or no longer exists, that sender must not be notified, so the message is listed under
+  // account id zero instead.
   std::map<AccountId, std::vector<MessageId>> read_by_sender;
   for (const MessageId id : command.message_ids) {
     const auto location = store_.messages.location(id);

@@ -118,8 +118,8 @@ struct ChangeMessage {
   MessageId message;
   MessageChange change{};
   std::string text;  // The new body for an edit, or the emoji for a reaction.
-  // The mentions in the new body. If absent, an edit keeps the message's mentions. Ignored for other changes,
-  // and in a direct message.
+  // For an edit, the mentions in the new body. If this field is absent, the message keeps its existing
+  // mentions. The field is ignored if the change is not an edit, and in a direct message.
   std::optional<Mentions> mentions;
 
   using Fields = FieldList<Field<1, &ChangeMessage::request>, Field<2, &ChangeMessage::principal>,

@@ -25,9 +25,9 @@ struct Mentions {
   bool operator==(const Mentions&) const = default;
 };
 
-// The reason why an account has an activity item: a mention by name or with @here, a quote of its message
-// (`reply`), @all, or a reply in a followed thread. If several of the first three reasons apply to one
-// message, the lowest number is used.
+// The reason why an account has an activity item: a mention by name or with @here (`mention`), a quote of its
+// message (`reply`), @all (`all`), or a reply in a followed thread (`thread`). If more than one of `mention`,
+// `reply` and `all` applies to a message, the item gets the kind with the lowest value.
 enum class ActivityKind : std::uint8_t { mention = 1, reply = 2, all = 3, thread = 4 };
 
 struct ActivityItem {

@@ -18,8 +18,8 @@ constexpr std::string_view kKeyPurpose = "parley token key 1";
 
 using TokenBytes = std::array<std::uint8_t, kTokenBytes>;
 
-// Returns the keyed BLAKE2b hash of `secret`, truncated to 64 bits. That is enough, because a token with a
-// forged tag still fails the lookup in the session table.
+// Returns a token's authentication tag: the keyed BLAKE2b hash of `secret`, truncated to 64 bits. This length
+// is enough, because a token with a forged tag still fails the lookup in the session table.
 std::array<std::uint8_t, kTagBytes> compute_token_tag(const TokenKey& key, const std::uint8_t* secret) {
   std::array<std::uint8_t, crypto_generichash_BYTES_MIN> full{};
   const int failed =

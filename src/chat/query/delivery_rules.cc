@@ -79,8 +79,8 @@ std::vector<MessageFacts> load_facts(Store& store, std::span<const DeliveryQueri
     }
   }
   if (rows.empty()) {
-    // Skip the query for thread replies. Every thread reply has a row in the table `detail`, and none of
-    // these messages has one.
+    // The query below, which finds thread replies, is not needed. Every thread reply has a row in the table
+    // `detail`, and none of these messages has one.
     return messages;
   }
   for (const DeliveryQueries::ThreadReply& reply :
@@ -156,10 +156,10 @@ bool DeliveryRules::room_message_notifies(const MessageFacts& message, const Mem
           thread_read_position(message.thread, member).has_value());
 }
 
-// Returns whether an edit at a position from `first` to `last` notifies the member, because it added a
-// mention of the member. The state does not store which mentions an edit added. So this looks for the
-// activity item that such an edit creates at its position, or for the deferred change that will create the
-// item.
+// Returns whether an edit at a position from `first` to `last` notifies the member. An edit notifies only if
+// it added a mention of the member. The state does not store which mentions an edit added, but such an edit
+// creates an activity item with the edit's position. So this function looks for that item, or for the
+// deferred change that will create the item.
 bool DeliveryRules::edit_notifies(const MessageFacts& message, const Member& member, Position first,
                                   Position last) {
   if (!may_notify_member(message, member, last) || !is_addressed_audibly(message, member.membership)) {

@@ -27,9 +27,9 @@ class ChatTranscript {
  public:
   explicit ChatTranscript(ChatParties parties) : parties_(std::move(parties)) {}
 
-  // Returns the line to display, or nullopt if the message was already displayed. A message of another
-  // conversation yields a short notice if it is addressed to this account or mentions it, and otherwise
-  // nullopt.
+  // Returns the line to display, or nullopt if the message was already displayed. For a message of another
+  // conversation, returns a short notice if this account is the message's recipient or is mentioned, and
+  // otherwise nullopt.
   [[nodiscard]] std::optional<std::string> line_for_message(const v1::Message& message);
   // If the event is a new message, returns the result of line_for_message(). Of the other events, only a
   // change to this conversation's messages or room, or the deletion of the other account, yields a line.

@@ -22,8 +22,8 @@
 namespace parley::cli {
 namespace {
 
-// Repeats `question` until `accept` succeeds. Returns false with --json, without a terminal, or if the input
-// ends.
+// Repeats `question` until `accept` succeeds. Returns false if --json is set, if standard input is not a
+// terminal, or if the input ends.
 bool ask_operator(const CliContext& context, const std::string& question, const ValueParser& accept) {
   if (context.json() || ::isatty(STDIN_FILENO) != 1) {
     return false;
@@ -38,8 +38,8 @@ bool ask_operator(const CliContext& context, const std::string& question, const 
   return false;
 }
 
-// Parses the join line in `words`. If the only word is "-", reads it from standard input instead, and keeps
-// reading until the join line is complete, so that the pasted text may contain line breaks.
+// Parses the join line in `words`. If the only word is "-", reads the join line from standard input instead.
+// Reading continues until the join line is complete, so that the pasted text may contain line breaks.
 std::expected<setup::JoinLine, std::string> read_join_line(const std::vector<std::string>& words,
                                                            bool as_json) {
   if (words != std::vector<std::string>{"-"}) {

@@ -30,7 +30,8 @@ void print_error(const base::Error& error, bool as_json);
 // Prints a warning to standard error, as text or as {"warning":{"reason":…,"message":…}}.
 void print_warning(std::string_view reason, std::string_view message, bool as_json);
 // Prints a local error that occurred after a successful write to the cluster, as "the command succeeded, but
-// …". The JSON form has no outcome field, because a reader would take that for the outcome of the write.
+// …". The JSON form has no outcome field, because the local error's outcome could be mistaken for the outcome
+// of the write.
 void print_error_after_write(const base::Error& error, bool as_json);
 
 // Returns the message as one line of JSON, including fields that have their default value.

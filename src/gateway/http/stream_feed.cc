@@ -79,8 +79,9 @@ void StreamFeed::add(OutputQueue& out, SharedBytes chunk, service::ResponseCharg
 void StreamFeed::on_wake(bool is_blocked, Time now) {
   outbox_->acknowledge_wake();
   if (is_blocked && !cut_off_deadline_ && outbox_->is_cut_off()) {
-    // The stream has been ended because its client reads too slowly, and the connection is too full even for
-    // the final error. Give the client a limited time to read that error.
+    // The stream has been ended because its client reads too slowly. The final error cannot be sent yet,
+    // because the connection is full. Give the client a limited time to read the earlier data and then that
+    // error.
     cut_off_deadline_ = now + limits_.cut_off_grace;
   }
 }

@@ -16,9 +16,9 @@
 namespace parley::gateway {
 
 // Returns true if the path or an Authorization header shows that a plaintext request comes from a monitoring
-// tool, an API client or a webhook's sender. Such a request must get an error instead of a redirect: health
-// checks treat a redirect as success, and an API client that follows one would keep sending its token in
-// plaintext.
+// tool, an API client or a webhook's sender. Such a request must get an error instead of a redirect. Health
+// checks treat a redirect as success. An API client that follows redirects would seem to work, but would keep
+// sending each request to the http:// address first, with its token in plaintext.
 [[nodiscard]] bool is_from_program(const Request& request);
 
 class HttpsRedirect final : public RequestHandler {

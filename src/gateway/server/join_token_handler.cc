@@ -69,8 +69,8 @@ class JoinTokenHandler final : public ClientConnection,
     close_when_machine_disconnects();
   }
 
-  // Closes the connection if the joining machine disconnects. That cancels the token check if it is still
-  // queued, so the token stays valid for another attempt.
+  // Closes the connection if the joining machine disconnects. Closing cancels the token check if the check is
+  // still queued. The check then does not use up the token, so the machine can try again with the same token.
   void close_when_machine_disconnects() {
     accepted_.socket->when_readable([weak = weak_from_this()] {
       const auto self = weak.lock();

@@ -44,8 +44,9 @@ class ParleyExportReader {
 
   Status read() {
     report_if(!text_member(manifest_, "chatName").empty(), "name of the chat");
-    // The name of a deleted account, or of a room that everyone has left, may be in use again. Add such
-    // records last, so that the current account or room keeps the name.
+    // The name of a deleted account, or of a room that everyone has left, may be in use again. If two records
+    // have the same name, the record that is added first keeps the name. So add deleted accounts and rooms
+    // without members last.
     Status done = read_list_in_two_passes("people", is_deleted_person,
                                           [this](const Json& person) { return add_person(person); });
     if (done) {

@@ -11,9 +11,9 @@
 namespace parley::importer {
 namespace {
 
-// A batch ends when its messages reach this weight, which is about 800 short messages. The limit bounds the
-// size of a request, the time for which other people's messages wait behind the batch, and the uploads that
-// must be repeated after an interruption.
+// A batch ends when its messages reach this total weight (see weight_of()), which is about 800 short
+// messages. The limit bounds the size of a request, the time for which messages that users send during the
+// import wait behind the batch, and the uploads that must be repeated after an interruption.
 constexpr std::size_t kBatchWeight = 450'000;
 
 // Estimates the work that a message causes, in units of one byte of text.
@@ -50,8 +50,8 @@ std::uint32_t fingerprint_of(const Message& message) {
   return base::crc32c(changes);
 }
 
-// If the key names the message's author, replaces that name with the id of the author's account. The message
-// is then still recognized after its author has been renamed in the source chat.
+// If the key names the message's author, replaces that name with the id of the author's account. A later
+// import then still recognizes the message, even if its author has been renamed in the source chat meanwhile.
 std::string message_import_key(std::string key, const WriterContext& context) {
   if (context.directory.message_keys_name_authors() && !key.empty()) {
     const std::size_t start = key.find(':') + 1;

@@ -46,9 +46,9 @@ class BreadthFirstSearch {
   }
 
  private:
-  // The queue holds each state as it was reached. It does not hold the canonical form, in which the nodes are
-  // renumbered so that symmetric states are equal. Every path is therefore a real run, in which no node
-  // changes its id.
+  // The queue holds each state as it was reached, instead of the state's canonical form. (In the canonical
+  // form, the nodes are renumbered so that symmetric states are equal.) Every sequence of steps that the
+  // search follows is therefore a real run, in which no node changes its id.
   struct Queued {
     StateId id{};
     ClusterState state;

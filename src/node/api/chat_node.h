@@ -70,8 +70,8 @@ class WatchSink {
   [[nodiscard]] virtual bool on_resync(base::Position oldest_position) = 0;
   // Called only for a watch that has caught up. The sink must drop the notice if its client is slow.
   virtual void on_typing(const TypingNotice& /*notice*/) {}
-  // The last call. A watch ends, for example, if its session has ended, the watcher is too slow, the state
-  // cannot be read or the node shuts down.
+  // Reports that the watch has ended. No method of the sink is called afterwards. A watch ends, for example,
+  // if its session has ended, the watcher is too slow, the state cannot be read or the node shuts down.
   virtual void on_end(const base::Error& error) = 0;
 };
 
@@ -235,8 +235,9 @@ class BlobAccess {
   virtual void put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) = 0;
   virtual void get(const base::BlobHash& hash, Deadline deadline, blobs::GetDone done) = 0;
   // Makes every member compare its blobs with the state, and passes the members' reports to `done`.
-  // - If `verify_position` is set, each member reads and verifies the contents of all its blobs. Repeating
-  //   the survey with the same position does not make a member read them again.
+  // - If `verify_position` is set, each member reads and verifies the contents of all its blobs. The position
+  //   identifies the verification: repeating the survey with the same position does not make a member read
+  //   the blobs again.
   // - Otherwise each member only checks that its blobs exist. If the state has never had a file, no
   //   member is asked and the result is empty.
   virtual void survey(base::Position verify_position, Deadline deadline, blobs::SurveyDone done) = 0;
@@ -284,8 +285,8 @@ class ChatNode {
   // bootstrapped, when no tokens exist yet.
   [[nodiscard]] virtual std::optional<chat::TokenKey> token_key() const = 0;
   // Returns this node's estimate of the cluster's wall time: the median of the voters' clocks if known, and
-  // otherwise its own clock. A client whose clock is wrong can create request ids with this time, to avoid
-  // having them refused as too old or too new.
+  // otherwise its own clock. A request id contains its creation time, and is refused if that time is too old
+  // or too new. A client whose clock is wrong can therefore use this estimate in its request ids.
   [[nodiscard]] virtual std::int64_t server_time_unix_ms() const = 0;
 };
 

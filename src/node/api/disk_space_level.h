@@ -23,15 +23,15 @@ enum class SpaceLevel : std::uint8_t {
 // or an eighth of the disk if that is less.
 //
 // Up to 64 MiB of entries may still be in flight when the refusals begin. Half of that fits into the log's
-// preallocated segments. The reserve holds the other half, SQLite's WAL and the resulting growth of the
-// state.
+// preallocated segments. The reserve holds the other half. It also holds SQLite's WAL, and the growth of the
+// state when the entries are applied.
 [[nodiscard]] constexpr std::uint64_t reserve_bytes(const wal::DiskSpace& disk) {
   return std::min<std::uint64_t>(64ULL * 1024 * 1024, disk.size_bytes / 8);
 }
 
-// Tracks the level of one disk, with hysteresis. The level improves only when the free space is 1.5 times the
-// threshold. Otherwise the writes that the better level allows would at once push the disk back to the worse
-// level. Not thread-safe.
+// Tracks the level of one disk, with hysteresis. Each level requires a minimum of free space, but the disk
+// returns to a better level only when it has 1.5 times that minimum. Without this margin, the writes that the
+// better level allows would at once push the disk back to the worse level. Not thread-safe.
 class SpaceGauge {
  public:
   SpaceLevel update(const wal::DiskSpace& disk) {

@@ -30,8 +30,8 @@ std::optional<VoteClaim> vote_claim_of(const raft::MessageBody& body) {
 }
 
 // Like vote requests, vote responses carry the members' durable positions. A candidate collects these
-// positions and sends them in its later vote requests. A node that receives such a request may then detect
-// that its own log was rolled back.
+// positions and sends them in its later vote requests. A node that receives such a request compares its log
+// with the position listed for itself, and can thus detect that its log was rolled back.
 bool is_vote_response(const raft::MessageBody& body) {
   return std::holds_alternative<raft::PreVoteResponse>(body) ||
          std::holds_alternative<raft::VoteResponse>(body);
@@ -126,8 +126,9 @@ bool RollbackDetector::was_lost_before_start(const std::vector<raft::DurablePosi
   if (own == known.end()) {
     return false;
   }
-  // If this process neither led nor acknowledged entries in the recorded term, an earlier process did. An
-  // intact log would therefore already have reached the recorded position when this process started.
+  // `own` is the position that the peer has recorded for this node. If this process run neither led nor
+  // acknowledged entries in `own->term`, then an earlier process run stored the log up to that position. An
+  // intact log would therefore already have reached that position when this process run started.
   return !replication_terms_.contains(own->term) &&
          std::pair(term_at_start_, last_index_at_start_) < std::pair(own->term, own->index);
 }

@@ -57,8 +57,9 @@ bool SnapshotReceiver::send_request(Download& download, std::uint64_t offset_byt
   return true;
 }
 
-// Queues as many writes and requests as possible, and finalizes the file once it is complete. If a queue is
-// full, the next call does the rest. This call may destroy `download`, so the caller must not use it again.
+// Queues as many disk writes of received pieces, and as many requests for further pieces, as possible. If a
+// queue is full, the next call of this function does the rest. Finalizes the snapshot file once it is
+// complete. This function may destroy `download`, so the caller must not use it again.
 void SnapshotReceiver::advance(Download& download, DownloadWindow& window, SteadyTime now) {
   while (auto piece = window.next_write()) {
     SnapshotJob job = WriteSnapshotPiece{

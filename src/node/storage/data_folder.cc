@@ -250,8 +250,8 @@ wal::DiskResult<void> create_marker_file(wal::FileSystem& files, const std::stri
 }
 
 // Carries out the wipe that kWipeMarkerFile requests. Deletes the log first and the state second, and only
-// then renames that marker to kJoinMarkerFile. If a power failure interrupts the wipe, the next start
-// therefore repeats it and uses none of the old data.
+// then renames that marker to kJoinMarkerFile. If a power failure interrupts the wipe, kWipeMarkerFile
+// therefore still exists. The next start then repeats the wipe, and uses none of the old data.
 wal::DiskResult<void> wipe_data_folder(wal::FileSystem& files, const std::string& path) {
   const std::string log = path + "/log";
   // Lock the log's folder first. A running node holds this lock, so nothing is deleted while the process that

@@ -77,8 +77,8 @@ wal::DiskResult<bool> LogWriteQueue::compact(const raft::CompactionPoint& point)
 }
 
 // Runs compaction ahead of the blocked batches. This is safe because all entries up to a compaction point
-// were stored before the point was chosen, so no blocked batch changes them. Only the newest point is used,
-// since it covers the older ones.
+// were stored before the point was chosen, so no blocked batch changes them. If several compaction points are
+// queued, only the newest is used, since it covers the older ones.
 wal::DiskResult<void> LogWriteQueue::compact_ahead_of_queue() {
   std::optional<raft::CompactionPoint> newest;
   std::erase_if(jobs_, [&newest](LogJob& job) {

@@ -43,8 +43,9 @@ void add_status_to_report(const node::NodeStatus& status, HealthReport& report) 
 }
 
 // Parses a node's health report. `requested_s` is this machine's wall time from just before the report was
-// requested. The node read its own clock between `requested_s` and now. If the reported time is outside that
-// interval, the node's clock counts as wrong by the distance to the nearer end.
+// requested. The report contains the time on the node's clock, which the node read between `requested_s` and
+// now. If that time is outside this interval, the error of the node's clock is the distance from that time to
+// the nearer end of the interval.
 std::optional<health::NodeReport> decode_report(const std::string& bytes, double requested_s) {
   HealthReport in;
   if (!in.ParseFromString(bytes)) {
@@ -78,8 +79,8 @@ std::optional<health::NodeReport> decode_report(const std::string& bytes, double
       .set_aside_copies = {in.set_aside_copies().begin(), in.set_aside_copies().end()}};
 }
 
-// Returns a member's report only if the member is running without this cluster's data. Such a node has no
-// peer connection, so only its client port shows that it is running.
+// Probes a member's client port, and returns a report only if the member is running without this cluster's
+// data. Such a node has no peer connection, so only its client port shows that it is running.
 std::optional<health::NodeReport> probe_node_without_our_data(
     const health::NodeAddresses& addresses, const base::ClusterId& cluster_id,
     std::chrono::steady_clock::time_point deadline) {

@@ -16,8 +16,8 @@ inline constexpr chat::StateFormat kIntegrationsFormat = chat::StateFormat::seve
 // Returns the node's IntegrationsApi. Fails if the node has none or is shutting down.
 [[nodiscard]] base::Result<IntegrationsApi*> integrations_of(const CallBase& call);
 
-// Checks a URL to which the cluster would send requests. The result shows which private networks the operator
-// has allowed, so call this only after the caller is authenticated.
+// Checks a URL to which the cluster would send requests. Call this only after the client is authenticated,
+// because the result reveals to the client which private networks the operator has allowed.
 [[nodiscard]] base::Result<void> check_outgoing_url(const CallBase& call, const std::string& field,
                                                     const std::string& url);
 

@@ -24,8 +24,9 @@ class SessionJobQueue : public std::enable_shared_from_this<SessionJobQueue> {
   using PermitPtr = std::shared_ptr<Permit>;
   using Job = std::move_only_function<void(const PermitPtr&)>;
 
-  // While a Permit exists, the session's later jobs do not start. A job that waits for a callback keeps its
-  // permit until the callback runs.
+  // Each job receives a Permit when it starts. While that Permit exists, the later jobs of the same session
+  // do not start. A job that waits for a callback can therefore delay those jobs, by keeping its Permit until
+  // the callback runs.
   class Permit {
    public:
     Permit(std::shared_ptr<SessionJobQueue> queue, const chat::SessionHash& session)
@@ -61,8 +62,8 @@ class SessionJobQueue : public std::enable_shared_from_this<SessionJobQueue> {
 
   std::mutex mutex_;
   std::condition_variable wake_;
-  // The waiting jobs of each session. A session has an entry while its next job waits for its turn in
-  // `ready_`, or while one of its jobs is in progress and so holds a Permit (see above).
+  // The waiting jobs of each session. A session has an entry in this map while the session waits for its turn
+  // in `ready_`, or while one of the session's jobs holds a Permit (see above).
   std::map<chat::SessionHash, std::list<Job>> jobs_;
   std::deque<chat::SessionHash> ready_;
   bool is_stopping_ = false;

@@ -25,8 +25,9 @@ class SimulatedOperator {
   bool transfer_leadership();
   // Asks the cluster to compare the states of all nodes, and reports a violation if they differ.
   void verify_states();
-  // Crashes the node and wipes its disk, or returns false if may_wipe() forbids that. At random, also
-  // schedules a later request to the leader to replace the member. The caller must restart the node.
+  // Crashes the node and wipes its disk, or returns false if may_wipe() forbids that. In half of the cases,
+  // chosen at random, the operator later also asks the leader to replace the member. The caller must restart
+  // the node.
   bool replace_disk(SimulatedNode& node);
 
   // Returns true if the node's disk can be wiped safely: the other nodes form a majority that has all
@@ -40,15 +41,17 @@ class SimulatedOperator {
   // Returns all nodes except those whose removal was requested.
   [[nodiscard]] std::vector<SimulatedNode*> members() const;
   // Returns true if all members() are voters, no voter's disk is lost and no membership change is in
-  // progress. Nodes whose removal was requested may still be voters.
+  // progress. The result can be true although a node whose removal was requested is still a voter, for
+  // example because the request was refused.
   [[nodiscard]] bool is_membership_settled() const;
   [[nodiscard]] std::vector<SimulatedNode*> voters() const;
 
  private:
   void submit(const node::AdminOperation& operation);
-  // Submits an operation that takes node `leaving` out of the cluster. In a run with uploads, it first checks
-  // whether files could be lost without that node, as service/handlers/admin_operation_handlers.cc does, and
-  // submits nothing if they could.
+  // Submits an operation that takes node `leaving` out of the cluster. In a run with uploads, this method
+  // first checks that the files would survive without that node, as
+  // service/handlers/admin_operation_handlers.cc does. If files could be lost, the operation is not
+  // submitted.
   void submit_departure(const node::AdminOperation& operation, base::NodeId leaving,
                         node::NodeDeparture departure);
   // Returns true if a member other than `other_than` still counts as a voter although its log is lost.

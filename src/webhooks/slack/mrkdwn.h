@@ -1,5 +1,6 @@
-// Converts mrkdwn, Slack's markup for text, to Parley's Markdown. It knows nothing of webhooks or JSON, so it
-// also suits the messages of a Slack export. The time is linear in the size of the text. Thread-safe.
+// Converts mrkdwn, Slack's markup for text, to Parley's Markdown. The conversion does not depend on webhooks
+// or JSON, so it also suits the messages of a Slack export. Its running time is linear in the size of the
+// text. Thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -28,8 +28,8 @@ std::string_view take_until(std::string_view& text, char separator) {
 }
 
 // Formats `time` for one placeholder of a Slack date format, such as {date_short}. For the "_pretty"
-// placeholders Slack shows relative forms such as "yesterday". Those would soon be wrong in a stored message,
-// so they get an absolute date here.
+// placeholders Slack shows relative forms such as "yesterday". A relative form would soon be wrong in a
+// stored message, so this function returns an absolute date for those placeholders.
 std::optional<std::string> format_date_token(std::string_view token, const std::tm& time) {
   if (token == "date_num") {
     return fmt::format("{:%Y-%m-%d}", time);

@@ -1,6 +1,6 @@
 // Compares the scan with a naive model, which applies the rules of docs/delivery.md to each pair of a message
 // and an account. The model keeps its own records of messages and members, but reads notification levels and
-// followed threads from the state. It knows nothing about activity items.
+// followed threads from the state. Unlike the scan, the model does not use activity items.
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -364,8 +364,8 @@ class ScanModel {
 TEST(DeliveryScanModel, ScansOfEverySizeMatchTheModel) {
   const std::uint64_t first_seed = number_from_environment("PARLEY_SEED", 1);
   const std::uint64_t runs = number_from_environment("PARLEY_RUNS", 9);
-  // The seeds take turns with these three sets of limits. The second set makes the state machine defer the
-  // activity items for @all, and the third makes it defer almost all activity items.
+  // Each seed uses one of these three sets of limits, in rotation. The second set makes the state machine
+  // defer the activity items for @all, and the third makes it defer almost all activity items.
   constexpr std::array kLimits = {FormatLimits(), FormatLimits{.max_members_notified_at_once = 1},
                                   FormatLimits{.item_budget_per_second = 5, .max_items_outside_budget = 0}};
   std::size_t notices = 0;

@@ -1,9 +1,9 @@
 // Checks that old log entries still produce the same state, in every state format.
 //
 // The folder `logs` holds logs that were recorded from other tests. Each line of state_hashes.txt names a
-// log, a state format, and the expected state hash. To keep the state from rising above that format, the
-// replay turns every command of a newer format into a no-op. `./dev soak replay` confirms that the earlier
-// releases compute the same hashes.
+// log, a state format, and the expected state hash. Applying a command of a newer format would upgrade the
+// state beyond that format, so the replay turns every such command into a no-op. `./dev soak replay` confirms
+// that the earlier releases compute the same hashes.
 //
 // The replay uses the default FormatLimits. The logs are too short to reach most of those limits, so this
 // test does not notice every change to them.

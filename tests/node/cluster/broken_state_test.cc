@@ -173,7 +173,8 @@ class BrokenState : public ::testing::Test {
                          options.sqlite_vfs = disks_.at(options.id.value())->name();
                          options.limits.no_leader_timeout = no_leader_timeout_;
                          // A long election timeout keeps a busy test machine from deposing the leader. A
-                         // killed leader is still replaced at once, because its connections close.
+                         // killed leader is still replaced at once: the followers see its connections close,
+                         // and do not wait for the timeout.
                          options.timing.election_timeout_ticks = 50;
                        }};
   TestUser anna_;
@@ -327,8 +328,9 @@ TEST_F(BrokenState, WatchEndsEvenIfItsLogoutWasRolledBackAndReplayed) {
   EXPECT_EQ(sink->events(), 0);
 }
 
-// Watches on a node with a failed state keep receiving heartbeats, which report that the state is ever more
-// out of date. Even a watch that waits for a position which the node has not reached receives them.
+// While the disk of a node's state is full, the node's watches keep receiving heartbeats. The age of the
+// state in these heartbeats keeps growing. A watch receives the heartbeats even if it waits for a position
+// that the node has not reached.
 TEST_F(BrokenState, WatchHeartbeatsReportGrowingAgeWhileStateIsFull) {
   class AgeSink final : public WatchSink {
    public:

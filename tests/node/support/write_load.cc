@@ -64,8 +64,9 @@ void WriteLoad::run(std::uint32_t client) {
         ++acknowledged_;
         break;
       }
-      // The outcome of this last message stays unknown. It is not recorded, so the checks at the end of a
-      // test accept it whether it was stored or not.
+      // If the load is stopping, do not retry. The outcome of this last message then stays unknown. The
+      // message is not recorded as acknowledged, so the checks at the end of a test pass whether it was
+      // stored or not.
       if (is_stopping_) {
         return;
       }
