@@ -1,6 +1,6 @@
-// Keeps a single server that has lost its data, or only its log, from replacing its chat with an empty one.
-// The operator can ask for a new chat with --bootstrap, --reset or --cluster. The check runs on the main
-// thread at startup, and changes no files.
+// Checks whether a single server has lost its data, or only its log. Such a server must not start, because it
+// would replace its chat with an empty one. The operator can ask for a new chat with --bootstrap, --reset or
+// --cluster. The check runs on the main thread at startup, and changes no files.
 #pragma once
 
 #include <expected>

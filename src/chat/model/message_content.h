@@ -1,5 +1,5 @@
-// Rules about a message's content. They are shared by the state and by the code that keeps copies of messages
-// outside of the state.
+// Rules about a message's content. The state machine uses them, and so does the code that keeps copies of
+// messages outside of the state, such as the event ring.
 #pragma once
 
 #include <cstddef>
@@ -17,8 +17,8 @@ namespace parley::chat {
   return std::string(base::prefix_of_whole_characters(body, kQuoteBytes));
 }
 
-// Returns `emoji` without the variation selector U+FE0F, which some keyboards add and others omit. From state
-// format 5 on, reactions with the same key are the same reaction.
+// Returns the key by which reactions are compared: `emoji` without the variation selector U+FE0F, which some
+// keyboards add and others omit. From state format 5 on, reactions with the same key are the same reaction.
 [[nodiscard]] inline std::string reaction_key(std::string emoji) {
   constexpr std::string_view kSelector = "\xef\xb8\x8f";
   for (auto at = emoji.find(kSelector); at != std::string::npos; at = emoji.find(kSelector, at)) {

@@ -23,7 +23,8 @@ struct AccountRow {
 };
 
 // The progress of the clean-up after a deleted account. The clean-up goes through the account's direct
-// conversations twice: first to notify the other account (the "peer") of each, then to erase messages.
+// conversations twice. The first pass notifies the other account (the "peer") in each conversation. The
+// second pass erases messages.
 struct AccountDeletion {
   AccountId account;
   bool has_notified_all = false;  // Whether the pass that sends AccountDeleted events has finished.

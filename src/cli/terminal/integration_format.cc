@@ -10,8 +10,8 @@
 namespace parley::cli {
 namespace {
 
-// Returns the room's name, or its id if it has no name here. The node omits the name of a private room of
-// which the caller is not a member.
+// Returns the room's name, or its id if the name is empty. The node omits the name of a private room of which
+// the caller is not a member.
 std::string format_bot_room(const v1::BotRoom& room) {
   return room.name().empty() ? fmt::format("private room {}", room.id())
                              : "#" + base::escape_line(room.name());

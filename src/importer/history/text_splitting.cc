@@ -9,8 +9,9 @@
 namespace parley::importer {
 namespace {
 
-// The longest line that counts as the start of a code block. Each part of a split text reserves space for two
-// such lines, to reopen a block from the previous part and to close a block that continues in the next part.
+// The maximum length of a line that opens a code block, such as "```python". Each part of a split text
+// reserves space for two lines of this length. One line reopens a block from the previous part, and the other
+// closes a block that continues in the next part.
 constexpr std::size_t kMaxFenceLineBytes = 64;
 constexpr std::size_t kMaxPieceBytes = base::kMaxBodyBytes - 2 * (kMaxFenceLineBytes + 1);
 

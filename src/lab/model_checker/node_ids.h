@@ -47,8 +47,9 @@ inline constexpr std::size_t kMaxPermutations = 6;
 template <class Value>
 using PerPermutation = std::array<Value, kMaxPermutations>;
 
-// The permutations of the node ids under which states count as equivalent. They form a group, and the first
-// is the identity.
+// A list of permutations of the node ids. The model checker treats two states as equivalent if one of these
+// permutations turns one state into the other. The permutations form a group in the mathematical sense, and
+// the first permutation is the identity.
 using Symmetry = std::vector<Permutation>;
 
 // Returns the permutations of the node ids that leave the set `voters` unchanged.

@@ -27,8 +27,8 @@ constexpr std::string_view kShapeRules = R"(
 .diagram .mark{fill:none;stroke-width:2px}
 )";
 
-// One color of the diagram, in the light and the dark theme. The rules repeat the colors instead of using CSS
-// variables, which many SVG viewers do not support.
+// One color of the diagram, in the light and the dark theme. Each ColorRule becomes one CSS rule for each
+// theme. The CSS rules spell out their colors, because many SVG viewers do not support CSS variables.
 struct ColorRule {
   std::string_view selector;
   std::string_view property;

@@ -60,9 +60,9 @@ void SimulatedUsers::begin_next(UserState& user) {
   const std::size_t index = operations_.size();
   operations_.push_back(std::move(user.waiting.front()));
   user.waiting.pop_front();
-  // Schedule the request as a new action, so that all messages that follow from it are counted for this
-  // operation (see Cause). Going through the queue also keeps the client from being called from inside its
-  // own response handler.
+  // Schedule the request as a new action whose Cause names this operation. The messages that follow from the
+  // action inherit the operation from that Cause, so they are counted for this operation. Going through the
+  // queue also keeps the client from being called from inside its own response handler.
   queue_.schedule(queue_.now(), {.operation = index}, [this, index] { submit(index); });
 }
 

@@ -21,13 +21,14 @@ bool RemovalTracker::check_own_log() {
 
 bool RemovalTracker::on_message(const raft::Member& from, const RemovalMessage& message, bool has_cluster,
                                 SteadyTime now) {
-  // Check the log before the message, because an entry that removes this node may have been committed earlier
-  // in this loop iteration.
+  // Check this node's own log before handling the message. An entry that removes this node may have been
+  // committed earlier in this loop iteration, and `is_removed_` would not show that removal yet.
   if (check_own_log()) {
     return true;
   }
-  // A node without a cluster id ignores these messages, with one exception. A node whose log was rolled back
-  // to empty has no cluster id either, but needs `wipe_and_rejoin` to learn when it may rejoin.
+  // A node without a cluster id normally ignores removal messages. The exception is a node that lost its
+  // cluster id because its log was rolled back to empty. That node must still handle the `wipe_and_rejoin`
+  // message, which is its permission to rejoin.
   const bool awaits_wipe =
       rollback_detector_.is_rolled_back() && message.kind == RemovalMessage::Kind::wipe_and_rejoin;
   if ((!has_cluster && !awaits_wipe) || is_removed_) {

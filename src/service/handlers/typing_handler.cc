@@ -11,8 +11,9 @@ namespace parley::service {
 namespace {
 
 // Returns the members who get the notice, without the typist. If there are more than kMaxTypingRecipients
-// other members, only those who are online get the notice, up to that number. In smaller conversations all
-// members get it, because an account can still count as offline for up to 2 seconds after its watch starts.
+// other members, only those who are online get the notice, up to that number. An account can still count as
+// offline for up to 2 seconds after its watch starts, and would then miss the notice. In smaller
+// conversations, all members therefore get the notice, whether or not they count as online.
 std::vector<chat::AccountId> typing_recipients(const node::ChatNode& node, chat::AccountId typist,
                                                std::vector<chat::AccountId> members) {
   std::erase(members, typist);
