@@ -10,8 +10,8 @@
 
 namespace parley::bench {
 
-// Creates the queue, with a replica on each server and its leader on the first. Returns an error message on
-// failure.
+// Creates the queue, with a replica on each of `servers`. The replica on the first server is the queue's
+// leader. Returns an error message on failure.
 [[nodiscard]] std::optional<std::string> declare_queue(const std::vector<std::string>& servers);
 
 [[nodiscard]] TargetOrError make_rabbitmq_target(const TargetOptions& options);

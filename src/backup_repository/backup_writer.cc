@@ -64,8 +64,9 @@ class BackupWriter {
       return std::unexpected(done.error());
     }
     if (!is_allowance_used_up_) {
-      // The spot check did not run out of bytes that it may read, so it has reached the last blob. The next
-      // backup's spot check starts again at the first blob.
+      // The spot check may read only a limited number of bytes, and stops early only when it has used up that
+      // allowance. That did not happen, so the spot check has reached the last blob. The next backup's spot
+      // check starts again at the first blob.
       spot_check_ = {.next_key = 0, .unused_bytes = std::min(spot_check_.unused_bytes, base::kChunkBytes)};
     }
     return WrittenBackup{name, manifest_.summary, repaired_objects_, spot_check_,
@@ -89,7 +90,8 @@ class BackupWriter {
   }
 
   // Writes the blobs in batches, each of which covers one or more ranges of ids. Every batch has to scan the
-  // source's whole list of blobs, so a batch covers as many ranges as are expected to fit in memory.
+  // source's whole list of blobs, so fewer batches take less time. A batch therefore covers as many ranges as
+  // are expected to fit in memory.
   Result<void> write_blobs() {
     const std::uint64_t blobs = std::max<std::uint64_t>(source_.contents().blobs, 1);
     const std::vector<IdRange> ranges = ranges_that_fit(blobs, options_.max_ids_in_memory);
@@ -195,8 +197,9 @@ class BackupWriter {
       return {};
     }
     repaired_objects_ += *state == ObjectState::damaged ? 1U : 0U;
-    // Blobs are not compressed, because most files are compressed already. Without compression, plan_blobs()
-    // can also predict each object's size, and so detect a truncated object in a listing.
+    // The backup does not compress blobs, because most uploaded files already have a compressed format.
+    // Without compression, plan_blobs() can also predict each object's size, and so detect a truncated object
+    // when it lists the repository's objects.
     return write_object(blob.id, *contents, Compression::none);
   }
 

@@ -81,8 +81,8 @@ ScrubReport BlobService::handle_scrub_request(base::NodeId from, CorrelationId c
   }
   ScrubReport report = scrubber_.report_of(known->round);
   if (!report.is_finished) {
-    // The round has no final count yet, so report an estimate. The estimate is at least the number of blobs
-    // that the previous round could not repair.
+    // The scrubber round has not counted all missing blobs yet, so report an estimate. The estimate is at
+    // least the number of blobs that the previous round could not repair.
     report.missing = scrubber_.missing_count();
     report.is_catching_up = catch_up_.stay_behind_until(known->round);
   }
@@ -155,9 +155,10 @@ void BlobService::on_message(base::NodeId from, const Message& message) {
     fetcher_.on_fetch_response(from, correlation_id, *fetch_response);
     replicator_.on_receipt(from, correlation_id);
   } else if (const auto* const request = std::get_if<ScrubRequest>(&message.body)) {
-    // A peer also sends a ScrubRequest as a probe, with the id of an unanswered PutRequest. If the probe is
-    // answered before the PutRequest, the peer concludes that the blob was lost. So do not answer the probe
-    // while the blob is being written.
+    // A ScrubRequest can also be a probe. A peer that has sent a blob in a PutRequest, and has received no
+    // response, sends a probe with the id of that PutRequest. If the probe is answered before the PutRequest,
+    // the peer concludes that the blob was lost. So do not answer the probe while this node is still writing
+    // the blob.
     if (!unanswered_puts_.contains({from, correlation_id})) {
       env_.send(from, {correlation_id, handle_scrub_request(from, correlation_id, *request)});
     }

@@ -40,8 +40,8 @@ struct ReplicaLimits {
   std::chrono::milliseconds no_leader_timeout{base::kNoLeaderTimeout_ms};
   raft::MembershipPolicyLimits membership_policy;
   LogRetention log;
-  // The size of SQLite's WAL that triggers a checkpoint. Log entries cannot be compacted until a checkpoint
-  // includes them.
+  // The size of SQLite's WAL that triggers a checkpoint. An entry of the Raft log cannot be compacted until a
+  // checkpoint has copied the entry's changes into the state's file.
   std::uint64_t checkpoint_wal_size_bytes = 32UL * 1024 * 1024;
   ApplyLimits apply;
   WatchLimits watch;
@@ -78,8 +78,9 @@ struct ReplicaOptions {
   std::string http_address;
   std::uint32_t priority = 0;
   // How long this node waits before it bootstraps, if its log is empty and its `--cluster` list names no
-  // other node. Other nodes may have joined this node before it lost its disk. The delay gives those nodes
-  // time to reconnect, so that this node rejoins them instead of starting a new cluster.
+  // other node. The log may be empty because this node has lost its disk, and other nodes may have joined its
+  // cluster before that loss. The delay gives those nodes time to reconnect, so that this node rejoins them
+  // instead of starting a new cluster.
   std::chrono::milliseconds solo_bootstrap_delay{0};
   BootstrapGuard bootstrap_guard;
   // The number of the newest kind of command that this node supports, as announced in its Hello. Tests lower
@@ -99,9 +100,9 @@ struct ReplicaOptions {
   // Returns the time on a clock that keeps running while the machine is suspended. If empty, boot_now() is
   // used. Tests set it to control the time. It may be called on any thread.
   std::function<BootTime()> boot_clock;
-  // Called when the log on disk can no longer be written or read. If empty, the process exits, which is the
-  // only safe reaction in production. A test that runs several nodes in one process stops just the affected
-  // node.
+  // Called when the log on disk can no longer be written or read. If this callback is not set, the process
+  // exits, which is the only safe reaction in production. A test that runs several nodes in one process sets
+  // the callback, so that it can stop just the affected node.
   std::function<void(const std::string& message)> on_fatal;
 };
 

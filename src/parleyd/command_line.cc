@@ -176,8 +176,9 @@ std::unexpected<EarlyExit> unexpected_argument_error(const std::string& argument
 // differ and `flag` is one of the flags that are listed below.
 std::expected<std::string, EarlyExit> last_value(const std::string& flag,
                                                  const std::vector<std::string>& given) {
-  // Reject different values for the flags below, instead of silently using the last one. For example, a user
-  // who repeats --cluster once for each node would otherwise create a single-node cluster.
+  // If one of the flags below is repeated with different values, reject it instead of silently using the last
+  // value. For example, a user who repeats --cluster once for each node would otherwise create a single-node
+  // cluster.
   const bool differs = std::ranges::adjacent_find(given, std::not_equal_to()) != given.end();
   const std::string repeated = flag + " is given " + std::to_string(given.size()) + " times; ";
   for (const auto& [list_flag, items] : {std::pair("--cluster", "nodes"),

@@ -38,8 +38,8 @@ class Stream {
   [[nodiscard]] std::size_t waiting_messages();
   void finish(const base::Error& status);
 
-  // Keeps the subscription that feeds this stream until close(). If the stream is already closed, the
-  // subscription is cancelled at once.
+  // Takes ownership of the subscription that feeds this stream, and keeps it until close() is called. If the
+  // stream is already closed, the subscription is cancelled at once.
   void hold_subscription(std::unique_ptr<node::Subscription> subscription);
 
   // Stops all output and cancels the subscription. It is called when the StreamHandle is destroyed. Must not

@@ -36,9 +36,9 @@ constexpr std::size_t kOrdinalOffset = 28;
 constexpr std::uint8_t kLastOfBatch = 1;
 // The only flag in the body of a compaction record: Compaction::resets_log.
 constexpr std::uint8_t kResetsLog = 1;
-// In an encoded compaction point, this bit is set in the length of the state file's name if a bootstrap
-// record follows. Older releases then see an impossible length, and reject the record instead of misreading
-// it.
+// An encoded compaction point has a field for the length of the state file's name. This bit is set in that
+// field if the compaction point includes a bootstrap record. Older releases then see an impossible length,
+// and reject the compaction point instead of misreading it.
 constexpr std::uint32_t kHasBootstrapRecord = 1U << 31U;
 constexpr std::size_t kMaxStateFileNameBytes = 255;
 constexpr std::size_t kMaxPeers = 1024;
@@ -412,8 +412,9 @@ Decoded<std::vector<PeerPosition>> decode_peer_positions(std::string_view body) 
 
 namespace {
 
-// Appends a record whose body is `head` followed by `rest`. BatchBuilder::finish() fills in its checksums,
-// flags and numbers later.
+// Appends a record whose body is `head` followed by `rest`. BatchBuilder::finish() fills in the rest of the
+// record's header later: the checksums, the flags, the batch number, and the record's ordinal within the
+// batch.
 void append_record(std::string& out, RecordType type, std::uint8_t entry_kind, std::string_view head,
                    std::string_view rest) {
   const std::size_t body_bytes = head.size() + rest.size();

@@ -31,8 +31,9 @@ class VapidKey {
   std::string public_key_;
 };
 
-// RFC 8292 allows a lifetime of 24 hours, and Apple asks senders to renew a token at most hourly. With these
-// values, a token stays valid even if this node's clock and the push service's clock differ by up to 6 hours.
+// RFC 8292 allows a lifetime of 24 hours, and Apple asks senders to renew a token at most hourly. With the
+// two constants below, a token stays valid even if this node's clock and the push service's clock differ by
+// up to 6 hours.
 inline constexpr std::int64_t kTokenLifetime_s = 12 * 3'600;
 inline constexpr std::int64_t kTokenRenewal_s = 6 * 3'600;
 // Users choose the origins, so the cache needs a limit. Browsers use only a few push services.

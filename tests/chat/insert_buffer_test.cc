@@ -1,5 +1,6 @@
-// Tests that buffering inserted rows in memory (InsertBuffer) has no visible effect. The same commands go to
-// a state that rarely commits and to a state that commits after every command.
+// Tests that buffering inserted rows in memory (InsertBuffer) has no visible effect. Each commit flushes the
+// buffer, so the tests apply the same commands to a state that rarely commits and to a state that commits
+// after every command.
 #include <gtest/gtest.h>
 
 #include <algorithm>

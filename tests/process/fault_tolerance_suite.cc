@@ -1,6 +1,7 @@
-// Tests a cluster of five under node failures while clients send messages. Any two nodes are killed, frozen
-// or stopped, repeatedly; all nodes are restarted one by one; and three nodes fail, which leaves only stale
-// reads.
+// Tests a cluster of five under node failures while clients send messages. There are three cases:
+// - Any two nodes are killed, frozen or stopped, repeatedly.
+// - All nodes are restarted one by one.
+// - Three nodes fail, so that the other two can serve only stale reads.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -127,8 +128,8 @@ TEST_P(EveryPairOfFive, FailsAndRecoversTwiceWithoutLosingMessages) {
       workload.wait_for_more(10);
       recover_pair(cluster, pair, signal);
       workload.wait_for_more(10);
-      // Each pair fails twice. Wait for the pair to catch up only after its first recovery, so that the next
-      // pair fails while this pair may still be behind.
+      // Each pair fails twice. Wait for the pair to catch up after its first recovery, but not after its
+      // second. The next pair then fails while this pair may still be behind.
       if (is_first_time) {
         expect_up_to_date(cluster, pair, workload);
       }
@@ -230,8 +231,8 @@ void expect_write_refused(const Cluster& cluster, int node, const std::string& b
   EXPECT_LT(steady_clock::now() - began, std::chrono::seconds(45));
 }
 
-// Expects a node without a majority to refuse writes and linearizable reads, but to answer stale reads with
-// their age.
+// Expects a node without a majority to refuse writes and linearizable reads, but to answer stale reads and
+// report how old the returned data is.
 void expect_stale_reads_only(const Cluster& cluster, int node, const std::string& bob) {
   SCOPED_TRACE(fmt::format("node {}", node));
   expect_write_refused(cluster, node, bob);
@@ -253,8 +254,8 @@ void expect_stale_reads_only(const Cluster& cluster, int node, const std::string
   })) << "a stale answer gets older";
 }
 
-// Expects writes and linearizable reads to work through each of `nodes`, and the refused writes to have had
-// no effect.
+// Expects writes and linearizable reads to work through each of `nodes`. Also expects that the writes which
+// were refused earlier, in expect_stale_reads_only(), had no effect.
 void expect_service_restored(const Cluster& cluster, const std::vector<int>& nodes, const std::string& bob) {
   std::vector<std::string> sent = {"before"};
   for (const int node : nodes) {
@@ -293,8 +294,9 @@ TEST_P(ThreeOfFiveDead, ServesOnlyStaleReadsUntilThirdNodeReturns) {
   cluster.stop(dead, SIGKILL);
   std::vector<int> survivors = cluster.ids();
   std::erase_if(survivors, [&](int node) { return std::ranges::find(dead, node) != dead.end(); });
-  // Wait until all survivors report that they cannot write, so that none forwards a write to a node that
-  // still considers itself the leader.
+  // Wait until all survivors report that they cannot write, so that the test's writes are refused. Otherwise
+  // a survivor could forward a write to a node that still considers itself the leader, and the write's
+  // outcome could be unknown.
   ASSERT_TRUE(wait_until([&] {
     return std::ranges::all_of(survivors, [&](int node) {
       const auto status = cluster.status(node);

@@ -175,8 +175,8 @@ TEST_F(SeveralMachinesSuite, PartitionedLeaderAcknowledgesNothing) {
     BackgroundWriter writer(cluster_, leader, fmt::format("under way {}", round), token);
     ASSERT_TRUE(wait_until([&] { return writer.done() > 0; }));
     network_.cut(leader);
-    // Write at once from the leader's own machine. Unless the host is busy, the leader has not noticed the
-    // partition yet.
+    // Write at once from the leader's own machine. Unless the computer that runs the test is busy, the leader
+    // has not noticed the partition yet.
     eve.set_wrapper(network_.command_prefix(leader));
     eve.set_servers(to_string(network_.local_addresses(leader).client));
     send_to_isolated_leader(eve, fmt::format("cut {}", round), reported);
@@ -228,9 +228,9 @@ TEST_F(SeveralMachinesSuite, PartitionedLeaderAcknowledgesNothing) {
   EXPECT_EQ(workload_messages(first), workload.acknowledged());
 }
 
-// Scenario J10 of tests/scenarios.md: a follower must not depose the leader when its link goes down and up,
-// or when it is frozen for a while. On a very busy machine the leader can legitimately lose its followers, so
-// the test makes several attempts.
+// Scenario J10 of tests/scenarios.md: a follower must not depose the leader when the follower's link goes
+// down and up, or when the follower is frozen for a while. On a very busy machine the leader can legitimately
+// lose its followers, so the test makes several attempts.
 TEST_F(SeveralMachinesSuite, J10_FlakyOrFrozenFollowerDoesNotDeposeLeader) {
   const auto times_leaderless = [&](int node) {
     const std::string log = cluster_.log(node);

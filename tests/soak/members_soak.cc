@@ -36,8 +36,8 @@ class MembersSoak : public ::testing::Test {
   }
 
   // Node 4 joins through --join, and node 5 is added with `parley cluster add`. If node 5 was removed
-  // earlier, the leader may still be dialing its old address, and would add the node before the command does.
-  // Node 5 therefore gets a new address.
+  // earlier, the leader may still be dialing node 5's old address. If node 5 listened there again, the leader
+  // would connect to it and add it before the test runs the command. Node 5 therefore gets a new address.
   void join_both() {
     cluster_.wipe(4);
     cluster_.start(4);

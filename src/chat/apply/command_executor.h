@@ -28,7 +28,7 @@ class CommandExecutor {
 
   // Applies the command. For a command with a request key, the steps follow rule 5: look for a stored result,
   // check that the request id is neither too old nor too new, check the caller and the rate limit, execute
-  // the command, and store the result if it is final.
+  // the command, and store the result unless its verdict applies only to this attempt (see is_final()).
   [[nodiscard]] CommandResult run(const Command& command);
   [[nodiscard]] std::vector<SharedEvent> take_events() { return std::move(events_); }
 
@@ -63,7 +63,7 @@ class CommandExecutor {
   void emit_event(std::vector<AccountId> audience, AccountId author, const RequestKey* request,
                   decltype(Event::payload) payload, RoomMemberList room_members = {});
   // Stores the event for later replay, and produces it for current watchers. A command may call this only
-  // once.
+  // once, because table `event` can hold only one row for each position.
   void record_event(EventRecord event);
   // Records `payload` as the event of `command`, and returns a successful result.
   [[nodiscard]] CommandResult done(const auto& command, decltype(EventRecord::payload)&& payload) {
@@ -170,8 +170,8 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const SendMessage& command);
   [[nodiscard]] CommandResult apply(const MarkRead& command);
   [[nodiscard]] CommandResult apply(const DeleteMessages& command);
-  // Hides a direct message from `account`, and erases the message if the other account does not see it
-  // either. Returns false unless the message was a direct message that `account` could see.
+  // Hides a direct message from `account`, and erases the message if it is already hidden from the other
+  // account in the conversation. Returns true if the message was a direct message that `account` could see.
   [[nodiscard]] bool delete_from_view(const MessageLocation& location, AccountId account);
   [[nodiscard]] CommandResult send_to_room(const SendMessage& command);
   // Inserts the rows of a new message. `thread` is the first message of its thread, if any. Returns the
@@ -194,8 +194,9 @@ class CommandExecutor {
                                              MessageDetailRow& details);
   void retract_mentions(const MessageRow& message, MessageDetailRow& details);
   void edit_mentions(const Mentions& found, const MessageRow& message, MessageDetailRow& details);
-  // Adds or removes the caller's reaction. If the message already has a reaction with another spelling of the
-  // same emoji (see reaction_key()), sets `emoji` to that spelling.
+  // Adds or removes the caller's reaction. The same emoji can be spelled with or without a Unicode variation
+  // selector (see reaction_key()). If the message already has a reaction with another spelling of the emoji,
+  // this function sets `emoji` to that spelling.
   [[nodiscard]] ChangeResult change_reaction(const ChangeMessage& command, std::string& emoji);
   [[nodiscard]] ChangeResult change_pin(const ChangeMessage& command, ConversationId conversation,
                                         MessageDetailRow& details);
@@ -233,9 +234,10 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const ChangeMembers& command);
   [[nodiscard]] CommandResult apply(const SetMemberState& command);
   // Adds `accounts` to the room. `added_by` is the member who adds them. There are limits on the number of
-  // rooms to which one member may add another user, and passing none as `added_by` skips those limits.
+  // rooms to which one member may add another user. Those limits do not apply if `added_by` is none.
   //
-  // add_members() and set_owners() both shorten `accounts` to the accounts that they actually change.
+  // add_members() and set_owners() both modify the vector `accounts`: they keep only the accounts that they
+  // actually change.
   [[nodiscard]] Verdict add_members(const Room& room, std::vector<AccountId>& accounts, AccountId added_by);
   // add_members() calls check_new_members() and then insert_members(). check_new_members() checks the limits,
   // and does not change the state. It also shortens `accounts` to the accounts that are not yet members.
@@ -245,8 +247,9 @@ class CommandExecutor {
   [[nodiscard]] Verdict set_owners(RoomId room, std::vector<AccountId>& accounts, bool are_owners);
   // Removes the accounts from the room, and appoints a new owner if necessary. Records no event.
   void remove_members(RoomId room, const std::vector<AccountId>& accounts);
-  // Returns at most `limit` members who can own the room: owners first, then the others, each by time of
-  // joining. Bots and, from format 4 on, disabled or deleted accounts are left out.
+  // Returns at most `limit` members who can own the room. The current owners come first, and then the other
+  // members. Both parts are sorted by time of joining. Bots are left out. From state format 4 on, disabled or
+  // deleted accounts are left out too.
   [[nodiscard]] std::vector<RoomMembership> owner_candidates(RoomId room, std::size_t limit);
   // Ensures that the room has an owner who is not disabled, by promoting the first of owner_candidates()
   // unless that member already is an owner. Does nothing for a group, or if there is no candidate. Returns
@@ -296,9 +299,9 @@ class CommandExecutor {
   // Deleting files (chat/apply/apply_file_deletion.cc).
   [[nodiscard]] CommandResult apply(const DeleteFile& command);
   [[nodiscard]] CommandResult apply(const DeleteAccountFiles& command);
-  // Deletes the file. Each message or picture that used the file gets one event. A log position can have only
-  // one stored event, so a task records the events in later commands. If `request` is not null, the current
-  // command records the first of these events itself, with the id of that request.
+  // Deletes the file. Each holder (a message, account or room that used the file) gets one event. A log
+  // position can have only one stored event, so a task records the events in later commands. If `request` is
+  // not null, the current command records the first of these events itself, with the id of that request.
   void delete_file(const FileRow& row, AccountId actor, const RequestKey* request);
   void remove_file_name(MessageId id, FileId file);
   // Records the event for the deleted file's next holder (a message, account or room that used the file), and
@@ -360,12 +363,13 @@ class CommandExecutor {
 
   // Rate limits for sending (chat/apply/apply_send_rate_limits.cc).
   [[nodiscard]] CommandResult apply(const SetRateLimits& command);
-  // Executes the command unless it would exceed the account's limit. Only a successful SendMessage or
-  // ChangeMessage counts, and a retraction is exempt.
+  // Executes the command unless it would exceed the account's rate limit. Only a successful SendMessage or
+  // ChangeMessage is counted against the limit. A ChangeMessage that retracts a message is exempt.
   [[nodiscard]] CommandResult execute_within_rate_limit(const Command& command, AccountId account,
                                                         const RateLimit& limit);
-  // Checks whether one more write is within the limit, without changing the state. If it is, returns the send
-  // budget that the caller must store once the write has succeeded, or nullopt if there is no limit.
+  // Checks whether one more write is within the limit, without changing the state. Fails with `rate_limited`
+  // if the write would exceed the limit. Otherwise returns the send budget that the caller must store once
+  // the write has succeeded, or nullopt if there is no limit.
   [[nodiscard]] std::expected<std::optional<SendBudget>, Verdict> check_rate_limit(BudgetOwner owner,
                                                                                    const RateLimit& limit);
 

@@ -100,8 +100,9 @@ base::Result<void> MessageSelection::select_room(const MessageQuery& query) {
   return {};
 }
 
-// Selects the replies in a thread. The first message need not be visible, so a member of a room that hides
-// its past can list the replies that were sent after it joined.
+// Selects the replies in a thread. The thread's first message need not be visible to the caller. In a room
+// that hides its past, a member who joined after the thread began can therefore still list the replies that
+// were sent after the join.
 base::Result<void> MessageSelection::select_thread(const MessageQuery& query) {
   thread_ = store_->threads.first_message_for(query.thread);
   const auto place = locate_thread(*store_, thread_);

@@ -73,8 +73,9 @@ struct Reader::State {
     });
   }
 
-  // Selects one page of messages, and calls `take(id)` for each. `take` must add the message to the response
-  // and return its size in bytes. The returned page's `items` stays empty. Defined in reader_messages.cc.
+  // Selects one page of messages, and calls `take(id)` for each. `take` must collect the message and return
+  // the message's size in bytes. Because `take` collects the messages, this function leaves the returned
+  // page's `items` empty. Defined in reader_messages.cc.
   template <class Take>
   base::Result<MessagePage> list_messages(AccountId caller, const MessageQuery& request, Take take);
 

@@ -1,7 +1,8 @@
-// Finds the mentions in a sent room message that notified nobody, so that `send` can warn about them.
+// Checks a message that was just sent to a room, and finds each mention that notified nobody, so that the
+// `send` command can warn about it.
 //
 // Only the nodes decide what is a mention. This file merely finds the words that the writer probably meant as
-// mentions, and compares them with the stored message. Any thread may use it.
+// mentions, and compares them with the mentions that the nodes stored for the message. Any thread may use it.
 #pragma once
 
 #include <stop_token>

@@ -111,7 +111,8 @@ base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machi
     }
     return plan;
   }
-  // Decide whether the machine's existing CA can stay:
+  // Decide whether the machine's existing CA can stay. A CA "covers the domain" if it may issue a certificate
+  // for the chat's domain.
   // - For a join, it stays if it is the CA of the cluster to join.
   // - For a restore, it stays if it covers the domain, because users' devices may trust it.
   // - For a new chat, it stays if it covers the domain, but not with --start-over: a new chat must share no

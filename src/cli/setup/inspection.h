@@ -1,5 +1,5 @@
-// Everything that `parley setup` finds out before it changes anything. The calls block. Used only on the main
-// thread.
+// Everything that `parley setup` finds out before it changes anything. The functions are blocking. Used only
+// on the main thread.
 #pragma once
 
 #include "base/os/file_descriptor.h"
@@ -20,9 +20,10 @@ namespace parley::cli::setup {
 // inspect_machine(), because the command may have to ask the operator for the domain between the two calls.
 void inspect_network(const Request& request, Machine& machine);
 
-// Checks that the node could listen on each of its ports, and skips the ports that the running node already
-// holds. If the redirect port is unavailable, and neither a flag nor the settings file names it, turns that
-// port off in `plan` and adds a warning. Any other unavailable port is an error.
+// Checks that this machine's node could listen on each port in `plan`. If the node is already running, the
+// ports that it holds are skipped. If the redirect port is unavailable, and neither a flag nor the settings
+// file names that port, this function turns the port off in `plan` and adds a warning. Any other unavailable
+// port is an error.
 [[nodiscard]] base::Result<void> check_ports(const Request& request, const Machine& machine, Plan& plan);
 
 // Presents the join line's token to the inviting node, and returns the cluster's CA. The same machine may

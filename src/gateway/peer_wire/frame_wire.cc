@@ -70,8 +70,9 @@ void FrameWire::start(std::string_view first_bytes) {
 
 void FrameWire::queue_frame(std::uint8_t kind, std::string_view content) {
   if (close_after_flush_) {
-    // The wire is closing, so drop the frame. Writing to a socket that has been shut down would fail, and
-    // would end the connection before the other end has read the last frame.
+    // The wire is closing, so drop this new frame. Writing to a socket that has been shut down would fail.
+    // That failure would end the connection before the other end has read the frames that were queued
+    // earlier.
     return;
   }
   append_frame(out_, kind, content);

@@ -33,8 +33,8 @@ class ClientConnection {
   // Begins a graceful shutdown. An HTTP connection stops accepting requests, and closes once it has answered
   // the requests in progress. Other connections close at once.
   virtual void drain() = 0;
-  // The Listener polls this method, and calls on_timer() if it returns true. on_timer() acts on the expired
-  // timeout, usually by closing the connection.
+  // Returns true if one of the connection's timeouts has expired. The Listener polls this method, and calls
+  // on_timer() when the result is true. on_timer() handles that timeout, usually by closing the connection.
   [[nodiscard]] virtual bool is_timer_due(Time now) const = 0;
   virtual void on_timer(Time now) = 0;
 };

@@ -17,14 +17,14 @@ class MemberWriter {
  public:
   MemberWriter(const WriterContext& context, const Placement& placement, ConversationId conversation);
 
-  // Call this for each message, in order. In a room that hides its past, these calls find where each
-  // member's hidden past ends.
+  // Call this for each message, in order. In a room that hides its past, these calls find the first message
+  // that each member may see.
   void observe(const Message& message);
   [[nodiscard]] Status write(const Placement::Part& part);
 
  private:
-  // The place in the export's messages at which a member's hidden past ends. Both keys are empty until a
-  // visible message has been observed.
+  // The import keys of the last message that is hidden from a member, and of the first message that the
+  // member may see. Both keys are empty until observe() has received a message that the member may see.
   struct Boundary {
     std::string last_hidden_key;
     std::string first_visible_key;

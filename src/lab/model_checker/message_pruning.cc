@@ -25,9 +25,10 @@ bool is_useless_response(const raft::Message& message, const NodeFacts& receiver
   const auto* response = std::get_if<raft::AppendResponse>(&message.body);
   if (response == nullptr) return false;
   if (receiver.role != raft::Role::leader) return true;
-  // The leader ignores a rejection at or below the index that the peer has acknowledged. Such a rejection
-  // stays useless as long as that index cannot decrease. It decreases only if the peer is removed and then
-  // added again, which takes two membership changes.
+  // The leader ignores a rejection if `rejected_prev` is at or below the peer's match index, the highest
+  // index that the peer has acknowledged. Such a rejection stays useless as long as the match index cannot
+  // decrease. The match index decreases only if the peer is removed and then added again, which takes two
+  // membership changes.
   return response->rejected && bounds.membership_changes < 2 &&
          response->rejected_prev.value() <= receiver.match[index_of(message.from)];
 }
@@ -46,8 +47,8 @@ Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver, 
     return obsolete_if(response->next_term.value() <= lowest_term &&
                        (response->granted || term <= lowest_term));
   }
-  // `open_term` is the lowest term in which steps are still explored. TimeoutNow starts an election in the
-  // next term, so it is still needed if its own term is the one just before `open_term`.
+  // The model checker explores no step that leaves a node in a term below `open_term`. A TimeoutNow from term
+  // T starts an election in term T + 1, so the message is still needed if T + 1 equals `open_term`.
   if (has_body<raft::TimeoutNow>(message)) return obsolete_if(term < lowest_term || term + 1 < open_term);
   if (term < std::max(lowest_term, open_term)) {
     return has_body<raft::AppendRequest, raft::HeartbeatRequest>(message) ? Relevance::from_past_leader

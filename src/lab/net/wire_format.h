@@ -4,7 +4,7 @@
 // intended server:
 //   {"protocol":"bully","server":2,"servers":"1=127.0.0.1:7601,2=127.0.0.1:7602"}
 // The caller then sends requests. A reply repeats the request's call number, and a request without a call
-// number gets no reply:
+// number gets no reply. This example is a request with call number 7:
 //   {"call":7,"fields":{"after":3},"type":"GetCommits"}
 #pragma once
 

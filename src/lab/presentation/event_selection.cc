@@ -59,9 +59,10 @@ std::vector<Visibility> select_events(const RunRecord& record) {
           .push_back(index);
     }
   }
-  // Each list in `notes` and `messages` is one group of similar events. The first event of a group stays
-  // visible. The last event also stays visible, because it is usually the attempt that succeeds. In a group
-  // of lost messages no attempt succeeded, so only the first stays visible.
+  // Each list in `notes` and `messages` is one group of similar events. Such events are usually repeated
+  // attempts at the same thing. The first event of a group stays visible. The last event also stays visible,
+  // because it is usually the attempt that succeeds. In a group of lost messages no attempt succeeded, so
+  // only the first stays visible.
   for (const auto& [key, events] : notes) {
     for (std::size_t i = 1; i + 1 < events.size(); ++i) visibility[events[i]] = Visibility::omitted;
   }

@@ -1,9 +1,10 @@
 // StateComparison checks that all nodes have the same state (docs/protocol.md, rule 13).
 //
-// The leader proposes a CompareStates entry once a day, and whenever an operator asks for verification. If a
-// comparison finds a difference, the leader proposes another one five minutes later. It proposes none unless
-// all members support that command. Each node hashes its rows as of the entry and sends the hash to the other
-// members. Each node then decides for itself whether its own state has diverged.
+// The leader proposes a CompareStates command once a day, and whenever an operator asks for verification. If
+// a comparison finds a difference, the leader proposes the command again five minutes later. The leader
+// proposes the command only if all members support it. Each node hashes its rows as of the command's log
+// position and sends the hash to the other members. Each node then decides for itself whether its own state
+// has diverged.
 //
 // Passive. Used only on the core thread.
 #pragma once
@@ -37,7 +38,8 @@ class StateComparison {
   // them in small steps after it has applied a chat::CompareStates command.
   void on_own_hash(const chat::RecomputedHash& state, SteadyTime now);
   // Records that this node's state came from a snapshot or an earlier process run, as of `position`. This
-  // node will have no hashes for comparisons up to that position.
+  // process run does not apply the CompareStates entries up to that position, so it will have no hashes for
+  // their comparisons.
   void set_start_position(base::Position position) { start_position_ = std::max(start_position_, position); }
   void on_report(const raft::Member& from, const StateReport& report, SteadyTime now);
   // Starts an operator's request to verify the states. Its callback runs when the outcome is known.
@@ -50,8 +52,9 @@ class StateComparison {
   [[nodiscard]] bool is_due(SteadyTime now) const;
   void on_proposed(const EntryId& entry);
 
-  // Returns the position of a comparison which showed that this node's state is wrong, if there is one that
-  // has not been handled yet. Such a state must not be read any more.
+  // Returns the position of a comparison which showed that this node's state is wrong, or nullopt if there is
+  // no such comparison. A wrong state must not be read any more. Once the state has been discarded, pass the
+  // position to on_state_discarded(). diverged_at() then ignores the comparisons up to that position.
   [[nodiscard]] std::optional<base::Position> diverged_at() const;
   void on_state_discarded(base::Position position) { handled_through_ = position; }
 

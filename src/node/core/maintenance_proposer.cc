@@ -52,9 +52,10 @@ std::optional<EntryId> MaintenanceProposer::propose_next(SteadyTime now) {
   return entry;
 }
 
-// Whether the leader should raise the state format now, which it does once all members support the newest one
-// (rule 19). A state in the first format is left alone. It has no rooms or files to convert, and a command
-// that needs a newer format raises the format anyway.
+// Whether the leader should propose RaiseFormat now, to convert the state to the newest state format. The
+// leader does so once all members support that format (rule 19). The exception is a state in the first
+// format, which has no rooms or files to convert. Such a state stays in the first format until another
+// command needs a newer format, and that command then raises the format.
 bool MaintenanceProposer::can_raise_format() const {
   const chat::StateFormat format = progress_.format.load(std::memory_order_relaxed);
   return format > chat::StateFormat::first && format < chat::kNewestStateFormat &&

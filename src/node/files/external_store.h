@@ -1,6 +1,7 @@
-// ExternalStore is the interface through which the operations layer adds a file store to a node. As a
-// BlobAccess, it receives all of the node's blob calls, and passes those that concern the nodes' own disks
-// back to BlobRouter::local(). Thread-safe. No method blocks.
+// ExternalStore is the interface through which the operations layer adds a file store to a node. Once an
+// ExternalStore is attached, the node's BlobRouter passes every BlobAccess call to it. If a call concerns the
+// nodes' own disks, the ExternalStore passes that call on to BlobRouter::local(). Thread-safe. No method
+// blocks.
 #pragma once
 
 #include <functional>

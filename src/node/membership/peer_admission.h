@@ -36,8 +36,8 @@ class PeerAdmission {
   // even be the current leader.
   void set_configuration_outdated(bool is_outdated);
 
-  // The next two methods report the state of this node's outgoing links to the DuplicateProcessGuard. The
-  // guard detects two processes that run as the same member from copies of one data folder.
+  // The next two methods notify the DuplicateProcessGuard when one of this node's outgoing links goes up or
+  // down. The guard detects two processes that run as the same member from copies of one data folder.
   void on_link_up(const PeerIdentity& to);
   void on_link_down(const raft::Member& to);
   [[nodiscard]] bool is_accepted_process(const PeerIdentity& sender) const;

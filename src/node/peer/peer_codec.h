@@ -16,8 +16,8 @@ namespace parley::node {
 // The sender starts a new frame when the next message would make the current frame exceed this size. A
 // message that is larger than this gets a frame of its own.
 inline constexpr std::size_t kFrameTarget_bytes = 1024UL * 1024;
-// Receivers reject larger frames. The limit exceeds every single message, including an append of
-// max_append_size_bytes and a command of kMaxRequestBytes.
+// A receiver rejects a frame that exceeds this size. Any single message fits within this limit, including an
+// append of max_append_size_bytes and a command of kMaxRequestBytes.
 inline constexpr std::size_t kMaxFrame_bytes = 8UL * 1024 * 1024;
 
 // Estimates how many bytes `message` adds to a frame, for sizing frames and limiting queues. The estimate

@@ -17,8 +17,8 @@ std::expected<std::uint64_t, CopyFailure> BackupCopier::copy(const std::string& 
     }
     const CopyFailure::Cause cause = copied->failure->cause;
     const bool was_interrupted = cause == interrupted_by_snapshot;
-    // A backup that waits for a snapshot makes many attempts, and must not fail just because one of them
-    // finds the apply queue full.
+    // While this node is creating a snapshot for another node, the backup has to wait, and calls try_copy()
+    // many times. The backup must not fail just because one of those calls finds the apply queue full.
     const bool may_retry =
         was_interrupted || cause == snapshot_in_progress || (has_waited && cause == apply_queue_full);
     if (!may_retry) {

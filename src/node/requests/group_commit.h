@@ -24,8 +24,9 @@
 
 namespace parley::node {
 
-// The longest time that a write waits for its batch. If the previous batch takes longer, because of a slow
-// disk or distant peers, the next batch starts anyway and the two overlap.
+// The longest time that a write waits for its batch to start. A batch normally starts only after the previous
+// batch has finished. If the previous batch takes longer than this, because of a slow disk or distant peers,
+// the next batch starts anyway and the two overlap.
 inline constexpr std::chrono::milliseconds kMaxBatchDelay{6};
 
 class GroupCommit {

@@ -21,8 +21,9 @@ base::Error write_overload_error() {
   return error;
 }
 
-// Fails the write with `error`, the refusal of its current attempt. If an earlier attempt may have reached a
-// log and has no result, the write may still take effect, so its outcome is reported as unknown.
+// Fails the write because its current attempt was refused with `error`. An earlier attempt whose result has
+// not arrived may be in some node's log, and may still take effect. If there is such an attempt, the write's
+// outcome is reported as unknown.
 void refuse_attempt(PendingWrite& write, base::Error error) {
   if (write.attempts.may_have_happened()) {
     error.outcome = base::Outcome::unknown;
@@ -364,8 +365,9 @@ void WriteForwarder::expire(SteadyTime now) {
 
 // Resends the forwarded writes whose reply is overdue:
 // - If the node to which a write was forwarded is still the leader, the write goes there again under the same
-//   forward id, so that a reply to any copy counts. With a new id each time, every reply from a slow leader
-//   would come too late to match.
+//   forward id. That id matches a reply to its write, so a reply to any copy is accepted. If each copy had a
+//   new id, every reply from a slow leader would carry an id that had already been replaced, and would be
+//   ignored.
 // - Otherwise the write returns to the queue, to be sent to the new leader.
 void WriteForwarder::resend_overdue(SteadyTime now) {
   requeue_forwarded(

@@ -43,8 +43,8 @@ void SnapshotManager::tick(const std::optional<raft::BootstrapRecord>& bootstrap
   }
 }
 
-// Each purge round ends the log's current segment, and expires the segment that the previous round ended.
-// Expired entries are due for compaction.
+// Each purge round starts a new log segment. The entries that precede the previous round's new segment then
+// count as expired. Expired entries are due for compaction.
 void SnapshotManager::purge(SteadyTime now) {
   if (now >= grace_period_end_) {
     compactor_.end_grace_period();
@@ -62,9 +62,9 @@ void SnapshotManager::purge(SteadyTime now) {
   }
 }
 
-// Compacts the log, if the compactor chooses an index. The compaction is passed to the disk thread and to
-// Raft in the same loop iteration. Raft therefore never sends an entry that is being deleted, and drops its
-// pending disk reads of such entries.
+// Compacts the log up to the index that the compactor chooses, if it chooses one. This function passes the
+// new compaction point to the disk thread and to Raft in the same loop iteration. Raft therefore never sends
+// an entry that the disk thread is deleting. Raft also drops its pending disk reads of such entries.
 void SnapshotManager::compact(const raft::BootstrapRecord& bootstrap) {
   const raft::Index applied(progress_.applied.load(std::memory_order_acquire));
   const raft::Index synced(std::min(progress_.synced.load(std::memory_order_acquire), applied.value()));

@@ -86,8 +86,8 @@ class WatchHub {
   // Publishes the events since the previous call. All entries up to `applied` must be committed, stored and
   // applied.
   void publish(base::Position applied, std::vector<chat::SharedEvent> events);
-  // Reports that the state has jumped to `position` without publishing the events in between. Watches replay
-  // those events from the state.
+  // Call this when the state has jumped to `position`, and the events in between were not passed to
+  // publish(). The hub then reads those events from the state, and replays them to the watches.
   void skip_to(base::Position position);
   // Passes the notice to the live watches of its recipients. Drops it if too many notices are waiting.
   void publish_typing(TypingNotice notice);
@@ -174,8 +174,9 @@ class WatchHub {
   // see so far. The next call of sweep() retries these watches.
   std::vector<WatchPtr> stalled_;
   base::Position delivered_;  // Live watches have received all events up to this position.
-  // The age of this node's state, which heartbeats report. It is sampled before `delivered_` advances, so
-  // that it never makes the delivered events look fresher than they are.
+  // The age of this node's state, which heartbeats report. The hub samples the age first, and then collects
+  // the events to deliver and advances `delivered_`. In the opposite order, the age could describe a state
+  // with events that have not been delivered yet, and a watch would look more up to date than it is.
   AsOf as_of_;
   bool has_ended_watches_ = false;  // A watch has ended since the last remove_ended().
   std::chrono::steady_clock::time_point next_sweep_at_;

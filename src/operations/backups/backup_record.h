@@ -1,8 +1,9 @@
 // BackupRecord is the value of the cluster record through which the nodes coordinate their scheduled backups.
 //
-// A node claims a due backup by writing its id into the record. It then holds the backup lease, which keeps
-// other nodes from starting a backup, and which it renews while it works. If the lease is not renewed for
-// kBackupLease_s, another node records the backup attempt as failed, and the backup is tried again.
+// A node claims a due backup by writing its id into the record. That node then holds the backup lease, and
+// renews the lease while it works. The lease keeps other nodes from starting a backup. If the lease is not
+// renewed for kBackupLease_s, another node records the backup attempt as failed, and the backup is tried
+// again.
 #pragma once
 
 #include <cstdint>

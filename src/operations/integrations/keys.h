@@ -1,6 +1,7 @@
 // IntegrationKeys are the cluster's two secrets for pushes, hooks and logins. The *VAPID key* identifies the
-// cluster to push services. The *root key* is the source of every outgoing hook's signing secret, so the
-// state stores only a salt for each hook. The root key is also the source of the login key. Thread-safe.
+// cluster to push services. Each outgoing hook's signing secret is derived from the *root key* and the hook's
+// salt, so the state stores only the salt and not the secret. The login key is also derived from the root
+// key. Thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-// The steps that make exposed keys useless (see state.h). With an account's key, a lost machine could order
-// further certificates for the domain. With a certificate's key, it could pose as the chat.
+// The steps that make exposed keys useless (see state.h). With an ACME account's key, a lost machine could
+// order further certificates for the domain. With a certificate's key, that machine could pose as the chat.
 #pragma once
 
 #include "operations/public_certificate/step_context.h"

@@ -30,8 +30,8 @@ class ConsensusChecker {
   [[nodiscard]] std::uint64_t elections() const { return leaders_.size(); }
 
  private:
-  // What the checker recorded about one process's core at the end of its previous iteration. The exception is
-  // `core`, which points to the live core.
+  // The checker's data about one process's Raft core. `core` points to the live core. The other fields hold
+  // what the checker recorded at the end of that process's previous loop iteration.
   struct Observation {
     const raft::Core* core = nullptr;
     raft::Role role = raft::Role::follower;

@@ -48,9 +48,9 @@ struct FlakyPreferredLeaderResult {
   std::vector<Duration> waits;
   bool operator_choice_stays = false;
 };
-// In a cluster of three, stalls the disk of the node with the highest priority whenever it becomes the
-// leader, `times` times in all. Then an operator transfers leadership to another node. Returns nullopt if an
-// expected change of leader does not happen.
+// In a cluster of three, stalls the disk of the node with the highest priority whenever that node becomes the
+// leader. `times` is the total number of stalls. After the last stall, an operator transfers leadership to
+// another node. Returns nullopt if an expected change of leader does not happen.
 [[nodiscard]] std::optional<FlakyPreferredLeaderResult> run_flaky_preferred_leader(std::uint64_t seed,
                                                                                    std::size_t times);
 // One stall of one node's disk. Node 0 is the leader at the start, and the others are its followers.
@@ -63,13 +63,13 @@ enum class Traffic : std::uint8_t {
   steady,
   single_write,  // The cluster is idle, except for one write at time 0.
 };
-// Stalls the disks as `stalls` specifies, and returns the time until the leader resigns. Returns nullopt if
-// the node still leads in the same term two seconds after all stalls have ended.
+// Stalls the disks as `stalls` specifies, and returns the time until the original leader stops leading.
+// Returns nullopt if that node still leads in the same term two seconds after all stalls have ended.
 [[nodiscard]] std::optional<Duration> time_until_leader_resigns(const FailoverOptions& options,
                                                                 Traffic traffic,
                                                                 const std::vector<DiskStall>& stalls);
-// Freezes one follower for the time `starved`. Returns true if the leader still leads in the same term
-// afterwards.
+// Freezes one follower for the duration given by `starved`. Returns true if the leader still leads in the
+// same term afterwards.
 [[nodiscard]] bool leader_survives_starved_follower(const FailoverOptions& options, Duration starved);
 
 }  // namespace parley::sim

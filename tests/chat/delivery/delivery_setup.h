@@ -71,7 +71,8 @@ class DeliverySetup {
 };
 
 // Runs every SQL statement of DeliveryQueries, for the test that inspects all query plans. The harness's
-// limit `max_members_notified_at_once` must be below 3, so that @all causes a deferred change.
+// limit `max_members_notified_at_once` must be below 3, the number of members in the room that this function
+// creates. The room then exceeds the limit, so @all causes a deferred change.
 inline void exercise_delivery_queries(ChatHarness& harness, const User& admin, const User& other) {
   DeliverySetup setup(harness, admin);
   const RoomId room(

@@ -33,9 +33,9 @@ class ImportTable {
 
   [[nodiscard]] std::optional<ImportKeyRow> find_key(const ImportScope& scope, const std::string& key);
   // Returns true if the key is stored. Applying an ImportMessage command calls this for the command's `key`
-  // and for its `previous_key`, if it has one. MessageKeyCache usually answers both calls without a query,
-  // because `key` usually sorts after all stored keys of its scope, and `previous_key` is usually the last
-  // inserted key.
+  // and for its `previous_key`, if it has one. MessageKeyCache usually answers both calls without a query:
+  // - `key` usually sorts after the greatest stored key of its scope, which proves that `key` is not stored.
+  // - `previous_key` usually equals the key that was inserted last, which proves that it is stored.
   [[nodiscard]] bool has_key(const ImportScope& scope, const std::string& key);
   void insert_key(const ImportScope& scope, const std::string& key, const ImportKeyRow& row);
   // Replaces the room's import key with its SHA-256 hash. This is done when the room is deleted, because the
