@@ -43,8 +43,8 @@ void collect_commands(const CommandPath& parent, std::vector<CommandPath>& all) 
   }
 }
 
-// Returns the commands that the user may have meant by `typed`, which is not a subcommand of `at`. The first
-// of these rules that finds a command applies:
+// Returns the commands that the user may have meant by `typed`, which is not a subcommand of `at`. The
+// function searches for the following in order, and returns the first result that is not empty:
 //   - The commands anywhere in the program that have exactly this name.
 //   - The subcommand of `at` with the closest name, if one is close.
 //   - The commands anywhere in the program with the closest name, if one is close.
@@ -420,8 +420,9 @@ class CommandLineParser {
   std::size_t words_in_argument_ = 0;  // How many words that argument has received.
   bool seen_double_dash_ = false;
   bool has_unknown_command_ = false;
-  // True if an unexpected word stood where the command accepts free text. The error then suggests putting
-  // `--` before the text.
+  // True if a word that looks like an option, such as `-x`, was rejected where the command accepts free text.
+  // The user may have meant the word as part of that text. The error then suggests putting `--` before the
+  // text.
   bool may_be_text_ = false;
   bool has_help_command_ = false;
   std::vector<CommandPath> suggestions_;  // The commands that an unknown command may stand for.

@@ -2,8 +2,9 @@
 // add_backup_piece(), and call finish() once the backup's checksum has been verified.
 //
 // The export is written in a temporary folder beside its destination, and is renamed when it is complete and
-// synced. So the destination never holds an unfinished export, and destroying an unfinished ChatExport leaves
-// nothing behind. Errors are messages for the operator. The calls block. Not thread-safe.
+// synced. So the destination never holds an unfinished export. Destroying an unfinished ChatExport deletes
+// the temporary folder, and leaves nothing behind. Errors are messages for the operator. The calls block. Not
+// thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -2,8 +2,9 @@
 // to send pushes and webhook calls. It also owns the node's access to the file store and to the single
 // sign-on provider.
 //
-// Create it after the replica and before the Service, and destroy it after the Service, once the replica has
-// stopped. Only the thread that created it may call start() and stop().
+// Create Operations after the replica and before the Service. Destroy Operations only after the Service has
+// been destroyed and the replica has stopped. Only the thread that created Operations may call start() and
+// stop().
 #pragma once
 
 #include <functional>
@@ -40,8 +41,9 @@ struct OperationsSettings {
   std::optional<PublicCertificateSettings> acme;
   std::optional<BackupSettings> backups;        // Empty if this node makes no backups.
   std::optional<FileStoreSettings> file_store;  // Empty if the settings name no file store.
-  // The setting `backup-key-file`, or empty. It is set even if this node makes no backups, because the key
-  // also recovers the keys for push, webhooks and logins after a restore.
+  // The setting `backup-key-file`, or empty if that setting is not given. Even a node that makes no backups
+  // uses this file, because the backup key in the file is also needed to recover the keys for push, webhooks
+  // and logins after a restore.
   std::string backup_key_file;
   std::optional<web_push::Contact> push_contact;  // Empty if no setting gives a usable address.
   // Calls gateway::PeerTransport::renew_connections(). A CA rotation uses it to replace the peer connections

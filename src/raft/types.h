@@ -49,9 +49,9 @@ struct Configuration {
   std::vector<Member> next_learners;
   // If true, the leader leaves the joint configuration automatically once it is committed.
   bool leaves_joint_by_itself = false;
-  // The most recently removed members, oldest first, including members that will be gone once the joint
-  // configuration is left. These incarnations must not rejoin. The caller maintains the list with
-  // remember_removed().
+  // The most recently removed members, oldest first, including members that will be gone once the cluster
+  // leaves the joint configuration. These incarnations must not rejoin. The code that proposes a new
+  // configuration updates the list with remember_removed().
   std::vector<Member> removed{};
   bool operator==(const Configuration&) const = default;
 };
@@ -107,9 +107,10 @@ struct StorageBatch {
   // Counts from 1 in each new Core. Pass it to Core::persisted() when the batch is stored.
   std::uint64_t number = 0;
   std::optional<HardState> hard_state;
-  // If set, the log must switch to this snapshot before it stores `entries` (docs/protocol.md, rule 8). The
-  // snapshot's file is already synced. If the log has an entry with the snapshot's last index and term, the
-  // entries after that one are kept. Otherwise the whole log is discarded.
+  // If set, the log must make this snapshot its new compaction point before it stores `entries`
+  // (docs/protocol.md, rule 8). The snapshot's file is already synced. If the log has an entry with the
+  // snapshot's last index and term, the part of the log after that entry is kept. Otherwise the whole log is
+  // discarded.
   std::optional<CompactionPoint> installed;
   // The entries to append. If the log already has an entry at the index of `entries.front()`, that old entry
   // and all later ones are discarded first.

@@ -66,8 +66,8 @@ struct SimulatedCluster {
 
   [[nodiscard]] Time now() const { return Time(scheduler.now() + std::chrono::hours(1)); }
   void run_for(sim::Duration span);
-  // Uploads `blob` in the same steps as the service layer (rule 20): adds its hash to the state, replicates
-  // it, and marks it as stored.
+  // Uploads `blob` in the same steps as the service layer (rule 20): adds the blob's hash to the state,
+  // replicates the blob, and marks the blob as stored.
   void upload(SimulatedNode& node, const Blob& blob,
               const std::function<void(const base::Result<void>&)>& done);
   // Removes `blob` from the state, as the deletion of its file would.

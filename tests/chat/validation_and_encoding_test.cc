@@ -349,8 +349,9 @@ TEST(Codec, RoundTripsEveryCommand) {
   }
 }
 
-// Compares the encoded bytes with fixed checksums. The round-trip test is not enough: swapping two fields
-// would pass it, but would change the meaning of existing logs.
+// Compares the encoded bytes with fixed checksums. The round-trip test is not enough. It would still pass if
+// two fields were swapped in both the encoder and the decoder, although that would change the meaning of
+// existing logs.
 TEST(Codec, EncodingsAndDigestsNeverChange) {
   // The concatenated encodings and digests of the sample commands, for each state format. Formats 1 and 2
   // share the key StateFormat::teams.

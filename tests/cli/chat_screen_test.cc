@@ -30,8 +30,9 @@ using ::testing::SizeIs;
   return ::testing::AnyOf(HasSubstr("NOT SENT"), HasSubstr("failed"), HasSubstr("refused"));
 }
 
-// Scripts the server for a conversation between ann (account 1) and bob (account 2). It records what ann
-// sends and marks as read, and delivers the messages that the test sends as bob.
+// Provides the fake server's script for a conversation between ann (account 1) and bob (account 2). The
+// script records which messages ann has sent, and which she has marked as read. It also delivers the messages
+// that the test sends as bob.
 class FakeConversation {
  public:
   [[nodiscard]] Script script() {

@@ -5,8 +5,10 @@
 
 namespace parley {
 
-// Reads the input three times: as a Mattermost export, as each JSON file of a Slack export, and as each
-// JSON Lines file of a Parley export.
+// Builds three exports from `bytes`, and reads each of them:
+// - a Mattermost export whose JSON Lines file contains `bytes`;
+// - a Slack export in which every JSON file contains `bytes`;
+// - a Parley export in which every JSON Lines file contains `bytes`.
 void fuzz_export(std::string_view bytes);
 
 }  // namespace parley

@@ -1,6 +1,6 @@
-// Limits the allocations, system calls and frames that a send, a read, an upload or a download may cost.
-// Unlike timings, these counts hardly depend on how busy the machine is, so they reliably reveal a change
-// that makes a call more expensive.
+// Checks that sending a message, reading, uploading and downloading each stay within a budget of allocations,
+// system calls and frames. Unlike timings, these counts hardly depend on how busy the machine is, so they
+// reliably reveal a change that makes a call more expensive.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -234,7 +234,8 @@ TEST(CostSuite, ListOfRecentMessagesAllocatesNothingPerMessageAndReadsNoFile) {
   const Cost large = average_cost(node, 400, [&] { list(20); });
   const Cost small = average_cost(node, 400, [&] { list(1); });
   // A node does part of a read's work after it has responded, so measuring a single read would miss that
-  // part. Each sample therefore covers five reads.
+  // part. Each sample therefore covers five consecutive reads, so that it misses at most the late work of the
+  // last read.
   const Cost cheapest = lowest_of(40, [&] { return average_cost(node, 5, [&] { list(20); }); });
   print_cost("a list of 20 messages", large);
   print_cost("a list of 1 message", small);

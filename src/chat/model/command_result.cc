@@ -227,9 +227,10 @@ Error error_of(Verdict verdict) {
     case Verdict::password_rejected:
       return wrong_name_or_password();
     case Verdict::request_id_reused:
-    // `created_by_earlier_attempt` reaches a client only if a CreateAccount repeats an earlier request id
-    // with a different password. Report it as a reused id, so that the client learns nothing about the
-    // earlier request.
+    // `created_by_earlier_attempt` means that a CreateAccount has repeated the request id that created an
+    // account. If the password is correct, the service layer handles the request as a login. So the verdict
+    // is an error only if the password differs. Report that error as a reused id, so that the client learns
+    // nothing about the earlier request.
     case Verdict::created_by_earlier_attempt:
       return request_id_reused();
     case Verdict::request_id_forgotten:

@@ -1,5 +1,5 @@
-// The options, errors and hashes of the chat's state, which the state machine shares with its readers and
-// with the SQLite layer.
+// The types for the options, errors and hashes of the chat's state. The state machine, its readers and the
+// SQLite layer all use these types.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,8 @@
 namespace parley::chat {
 
 // A failure of this node, such as an error of the disk or of SQLite. If it occurs while an entry is applied,
-// this node stops applying entries. It never becomes the result of a command (rule 3).
+// this node stops applying entries. The failure never becomes the result of a command, because other nodes
+// would not get the same result (rule 3).
 struct StateError {
   std::string what;
   bool is_disk_full = false;
@@ -35,8 +36,8 @@ struct StateOptions {
   std::uint64_t checkpoint_wal_size_bytes = 4 * 1024 * 1024;
   bool uses_background_checkpoints = false;  // Whether large checkpoints run on a separate thread.
   std::shared_ptr<ChecksumVfs> disk{};       // Adds page checksums on top of `vfs`. May be null.
-  // Connects the StateMachine with its Readers. If it is null, a Reader caches no rows from one read snapshot
-  // to the next.
+  // The StateMachine lists its changes in this journal, so that a Reader can find out which of its cached
+  // rows are still valid. If the pointer is null, a Reader caches no rows from one read snapshot to the next.
   std::shared_ptr<ChangeJournal> journal{};
 };
 

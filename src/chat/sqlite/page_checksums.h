@@ -1,6 +1,7 @@
 // PageChecksums holds a CRC-32C for each page of one file, for use by ChecksumVfs. A page's checksum is
-// recorded when the page is written or, if it is still unknown, when the page is first read. The checksums
-// are saved in blocks, so that a change to a few pages rewrites little. Thread-safe.
+// recorded when the page is written. If a page has no checksum yet, one is recorded when the page is first
+// read. The checksums are saved in blocks, so that only a few blocks must be rewritten when a few pages
+// change. Thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -19,8 +20,8 @@ class PageChecksums {
   static constexpr std::size_t kBlockBytes = 4096;  // 1,023 page checksums and a CRC of the block.
 
   void record(std::size_t page, std::string_view bytes);
-  // Returns false if `bytes` do not match the page's checksum. If the checksum is unknown, records it and
-  // returns true.
+  // Returns false if `bytes` do not match the page's checksum. If the page has no checksum yet, records the
+  // checksum of `bytes` and returns true.
   [[nodiscard]] bool verify(std::size_t page, std::string_view bytes);
   void invalidate(std::size_t first, std::size_t count);
   // Whether `bytes` match any recorded checksum. ChecksumVfs keeps a separate PageChecksums for SQLite's WAL,

@@ -1,6 +1,6 @@
-// Clears the unallocated space of a SQLite b-tree page, which lies between the page's cell pointers and its
-// cells. When SQLite rebalances a tree, it leaves copies of the moved rows in that space, and secure_delete
-// does not erase those copies when the rows are deleted later (docs/purging.md). Thread-safe.
+// Clears the unallocated space of a SQLite b-tree page. That space lies between the page's cell pointers and
+// its cells. When SQLite rebalances a tree, it leaves copies of the moved rows in that space, and
+// secure_delete does not erase those copies when the rows are deleted later (docs/purging.md). Thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -97,8 +97,8 @@ std::optional<base::Error> Measurement::prefill_conversations() const {
   options.clients = kDefaultClients;
   options.rate_per_s.reset();
   options.reads_percent = 0;
-  // Send two pages of messages for each pair of accounts. Recipients are chosen at random, so that is only an
-  // average, but almost every conversation gets at least one full page.
+  // Send two pages of messages for each pair of accounts. Two pages is only the average, because recipients
+  // are chosen at random. Still, almost every conversation gets at least one full page.
   options.max_operations = 2 * kMessagesPerRead * accounts * (accounts - 1) / 2;
   load::LoadGenerator load(std::move(options));
   load::LoadStats figures(steady_clock::now());

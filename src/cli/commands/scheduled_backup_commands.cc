@@ -1,5 +1,5 @@
-// The commands `cluster backups`, which lists, starts and verifies scheduled backups, and
-// `cluster confirm-restore`.
+// The commands `cluster backups` and `cluster confirm-restore`. The first of them lists, starts and verifies
+// scheduled backups.
 #include <fmt/format.h>
 #include <unistd.h>
 

@@ -66,8 +66,9 @@ class CliContext {
   // Returns "parley" with the profile, server and TLS options of this run, for messages that suggest a
   // command.
   [[nodiscard]] std::string command_prefix() const;
-  // Like command_prefix(), but for the profile `name`, which has no saved settings yet. The result therefore
-  // also has options for the servers and TLS settings that this run took from its own profile.
+  // Like command_prefix(), but for the profile `name`, which has no saved settings yet. The new profile
+  // cannot supply the servers and the TLS settings. The result therefore names them as options, even if this
+  // run read them from the current profile.
   [[nodiscard]] std::string command_prefix_for_new_profile(const std::string& name) const;
 
   // Returns true if the profile has a usable token. Otherwise prints an error and returns false.

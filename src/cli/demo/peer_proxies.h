@@ -1,6 +1,7 @@
 // PeerProxies runs a TCP proxy in front of each node's peer port, inside this process, so that a node can be
-// cut off without root. The proxy identifies the connecting node by the process that owns the other end of
-// the connection. It can therefore block a node's outgoing connections as well as its incoming ones.
+// cut off without root privileges. A node's incoming connections pass through its own proxy, and its outgoing
+// connections pass through the other nodes' proxies. To block the outgoing ones too, each proxy identifies
+// the connecting node by the process that owns the other end of the connection.
 //
 // A cut behaves like an unplugged cable: no data passes and no connection is closed. Data that was in transit
 // arrives after the cut is healed.

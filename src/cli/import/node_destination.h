@@ -54,8 +54,9 @@ class NodeDestination final : public importer::Destination {
                         std::optional<Response> if_unimplemented = std::nullopt);
   [[nodiscard]] ProposalResults send_proposal(const Result<v1::RunImportCommandsRequest>& request);
 
-  // start_proposal() makes its call on a thread of its own, so several threads use and replace the
-  // connection.
+  // Guards `admin_`, the connection to the admin socket. Several threads use `admin_`, because
+  // start_proposal() makes each call on a separate thread. Any of these threads may replace `admin_` with a
+  // new connection before a retry.
   std::mutex admin_mutex_;
   std::shared_ptr<client::AdminClient> admin_;
   Options options_;

@@ -1,6 +1,7 @@
 // Http2Connection serves one HTTP/2 connection. nghttp2 parses and builds the frames. This class owns the
 // socket, the streams and the timeouts, and announces the HTTP/2 settings, including the limit on concurrent
-// streams. Output from the connection's queued tasks is collected and written in batches.
+// streams. Work for the connection runs as tasks in the EventLoop's queues. If several such tasks are queued,
+// their output is collected and written together.
 //
 // The connection is kept alive by the Listener and by pending waits on its socket. Used only on the network
 // thread.
@@ -56,8 +57,9 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   // Schedules the data of a stream behind that of ordinary calls, whatever priority the client requested.
   enum class BulkKind : std::uint8_t { large_response, download };
   void deprioritize(std::int32_t stream_id, BulkKind kind);
-  // When the data of any of the connection's streams last advanced. The check for a stalled stream uses this
-  // time, so that a stream which merely waits behind other streams does not count as stalled.
+  // Returns the last time at which any of the connection's streams made progress with its data. The check for
+  // a stalled stream uses this time, so that a stream which merely waits behind other streams does not count
+  // as stalled.
   [[nodiscard]] Time last_data_progress_at() const { return last_data_progress_at_; }
   void on_data_progress(Time now) { last_data_progress_at_ = now; }
 
@@ -102,8 +104,8 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   Time backlog_deadline_;  // A late PING reply is tolerated until this time. See sample_progress().
   Time last_input_at_;
   std::optional<Time> pinged_at_;  // The time of the last PING, if no input has arrived since.
-  // The deadline for closing the connection. It is set while the socket is full, and while is_lingering_ is
-  // true.
+  // The deadline for closing the connection. It is set if the socket's send buffer is full or if
+  // is_lingering_ is true.
   std::optional<Time> close_at_;
   // When to send the second of the two GOAWAY frames of a graceful shutdown. See drain().
   std::optional<Time> final_goaway_at_;

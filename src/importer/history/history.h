@@ -36,9 +36,9 @@ class History {
   // - If a different message has the same key, a checksum of the content is appended to this message's key.
   [[nodiscard]] Result<std::string> add(Message message);
 
-  // Reports each file below the folder `root` that `is_attachment` accepts, but that is attached to no
-  // message. `is_attachment` receives a path relative to `root`. Call this after all messages have been
-  // added.
+  // Examines the files below the folder `root`. Reports a file if `is_attachment` returns true for it but no
+  // message has it attached. `is_attachment` receives a path relative to `root`. Call this after all messages
+  // have been added.
   void report_unattached_files(const Archive& archive, std::string_view root,
                                const std::function<bool(const std::string& path)>& is_attachment);
 

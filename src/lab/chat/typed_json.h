@@ -47,8 +47,9 @@ class MalformedInput : public std::runtime_error {
 
 namespace typed_json {
 
-// The largest integer that every JSON reader represents exactly. It is also far below the limit of 64 bits,
-// so a 64-bit counter that was read from JSON cannot overflow when it is incremented.
+// The largest integer that every JSON reader represents exactly. Larger integers are rejected as malformed
+// input. This maximum is far below the limit of 64 bits, so a 64-bit counter that was read from JSON cannot
+// overflow when it is incremented.
 inline constexpr std::int64_t kMaxInteger = (std::int64_t{1} << 53) - 1;
 
 // A view of a parsed value. Each accessor throws MalformedInput if the value has another type.

@@ -18,8 +18,8 @@ class LabelPlacer {
   // Centers a label on `lane`, the vertical line of one node, as far as the diagram's edges allow.
   [[nodiscard]] Label place_on_lane(std::size_t lane, LabelKind kind, std::vector<std::string> lines);
 
-  // Places the name of a message beside the sender's lane, on the receiver's side. The arrow begins at the
-  // label's bottom.
+  // Places the name of a message beside the sender's lane, on the side that faces the receiver. The arrow
+  // begins at the label's bottom.
   [[nodiscard]] Label place_message_type(std::size_t from, std::size_t to, const std::string& type);
 
   // Returns the y at which an arrow may begin or end on `lane`, the vertical line of one node. The result is

@@ -55,9 +55,10 @@ class Environment {
  public:
   virtual ~Environment() = default;
 
-  // Sends a request and invokes `on_reply` exactly once. A call to a server that is down fails after one
-  // round trip, as not delivered. A call across a partition fails after the call timeout, and its outcome is
-  // unknown, unless the environment knows that it has not sent the request.
+  // Sends a request and invokes `on_reply` exactly once. A call to a server that is down fails with
+  // `not_delivered` after one round trip. A call across a partition fails after the call timeout. That
+  // failure is `not_delivered` if the environment knows that the request was never sent, and
+  // `outcome_unknown` otherwise.
   virtual void call(ServerId server, Message request, ReplyHandler on_reply) = 0;
   // A call fails if its reply has not arrived after this time. A node sometimes has to wait until another
   // node has finished its own calls, for example in an election. A protocol should derive the length of such
@@ -88,8 +89,8 @@ class Replica {
   // Starts the replica. Called once for each Replica object: when its server first starts, or when it
   // restarts.
   virtual void start() = 0;
-  // Handles a request from a client or from another server. Throws std::exception if the request is
-  // malformed, and then has changed nothing.
+  // Handles a request from a client or from another server. If the request is malformed, throws
+  // std::exception without changing anything.
   virtual void handle(const Message& request, Responder respond) = 0;
   // Returns the server that this replica believes to be the leader, for display.
   [[nodiscard]] virtual std::optional<ServerId> leader() const = 0;
@@ -114,10 +115,10 @@ struct ReplicaContext {
   std::vector<ServerId> servers;  // The servers that are known at the start, including `self`, in id order.
   Environment& environment;
   SQLite::Database& database;  // Empty at the first start. The replica keeps the chat in it with a ChatStore.
-  // The address at which other servers reach this one, such as "10.0.0.4:7004". It is empty in the simulator.
-  // The write-to-all protocol needs it to add a server at run time. The new server starts with a new id and
-  // at least one running server in `servers`. The other servers receive its address, and pass it to
-  // Environment::learn_address().
+  // The address at which other servers reach this server, such as "10.0.0.4:7004". It is empty in the
+  // simulator. The write-to-all protocol uses the address when this server joins a running cluster. To join,
+  // this server must start with a new id, and `servers` must include at least one running server. The other
+  // servers then receive this address, and pass it to Environment::learn_address().
   std::string address = {};
 };
 

@@ -93,8 +93,8 @@ struct RunRecord {
   std::vector<Event> events;  // In the order of time.
   StepOutcome start;          // The state before the first step.
   // One outcome for each step of the schedule, followed by one for the epilogue. In the epilogue the
-  // simulator lets the users' requests finish, heals the network, restarts the servers that are down one at a
-  // time, waits for them to settle, and makes the final reads.
+  // simulator lets the users' requests finish, heals the network, restarts each crashed server in turn, waits
+  // for the servers to settle, and makes the final reads.
   std::vector<StepOutcome> steps;
   std::vector<Violation> violations;  // At most one for each promise.
   // The index of the step in which the simulator stopped the run. Set only if the run was stopped for making

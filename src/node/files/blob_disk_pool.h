@@ -1,6 +1,6 @@
 // BlobDiskPool provides the threads that read or write the files of blobs. The threads mostly wait for the
-// disk, so their number does not depend on the number of cores. A thread starts when a job finds all others
-// busy. Thread-safe.
+// disk, so their number does not depend on the number of cores. The pool starts another thread, up to a
+// maximum, if a job arrives while all existing threads are busy. Thread-safe.
 #pragma once
 
 #include <atomic>

@@ -155,8 +155,10 @@ base::Result<base::NodeId> NodeClusterAccess::highest_node_id() {
 }
 
 // Fails unless all members support cluster records, because a WriteRecord command in the log would stop a
-// member of an older release (rule 19). A state reaches a format only after all members have reported support
-// for it. So the check also passes if the state's format has records, even if a member is unreachable now.
+// member of an older release (rule 19). Either of these facts proves the support:
+// - Every other member has sent this node a Hello that reports support for WriteRecord.
+// - The state's format includes cluster records. A state reaches a format only after all members have
+//   reported support for that format. This proof works even if a member is unreachable and has sent no Hello.
 base::Result<void> NodeClusterAccess::check_records_supported() {
   constexpr chat::StateFormat kNeeded = chat::WriteRecord::kSinceFormat;
   if (node_.status().newest_common_command >= chat::newest_command_of(kNeeded)) {

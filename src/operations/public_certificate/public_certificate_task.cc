@@ -193,8 +193,9 @@ std::string PublicCertificateTask::obstacle(const State& state) const {
     return "This cluster was restored from a backup, so it does not contact the ACME server. If it replaces "
            "the original cluster, run `parley cluster confirm-restore`.";
   }
-  // Switching to another ACME server takes a moment even if all nodes have the new setting, so report a
-  // difference only if it lasts longer than this.
+  // Switching to another ACME server takes a moment even if all nodes have the new setting. During that
+  // moment, the server in the State differs from the server in this node's settings. Report that difference
+  // only if it lasts longer than this time.
   constexpr std::int64_t kSwitchTime_s = 5;
   if (!state.directory_url.empty() && state.directory_url != settings_.directory_url &&
       stalled_s() > kSwitchTime_s) {

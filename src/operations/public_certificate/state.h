@@ -2,7 +2,8 @@
 // single secret record, so that each step of an order is one atomic write.
 //
 // A key's *generation* is the number of CA rotations that had finished when the key was created. If another
-// rotation has finished since, the key is *exposed*: the machine that the rotation shut out may have read it.
+// rotation has finished since, the key is *exposed*. The purpose of a rotation is to shut out a machine, such
+// as a lost one, and that machine may have read the key.
 #pragma once
 
 #include <cstdint>
@@ -64,7 +65,8 @@ struct Backoff {
   // The earliest time for a retry, if the ACME server has named one in a Retry-After header.
   std::int64_t server_retry_unix_s = 0;
   // A hash of the e-mail address, the trusted CAs and the proxy at the last failure. If the operator changes
-  // one of these settings, the task ignores `retry_unix_s`.
+  // one of these settings, the cause of the failure may be gone, so PublicCertificateTask retries without
+  // waiting for `retry_unix_s`.
   std::string settings_hash;
   std::string error;
   bool operator==(const Backoff&) const = default;
@@ -74,19 +76,20 @@ struct Backoff {
 struct RateHistory {
   std::vector<std::int64_t> failed_validations_unix_s;
   std::vector<std::int64_t> certificates_unix_s;
-  // The validity period of the newest certificate. The task limits how many certificates it orders per week.
-  // If the validity period is shorter than a week, the limit applies per validity period instead, so that
-  // renewals are not blocked.
+  // The validity period of the newest certificate. PublicCertificateTask orders only a limited number of
+  // certificates per week. If the validity period is shorter than a week, the limit applies per validity
+  // period instead, so that renewals are not blocked.
   std::int64_t last_lifetime_s = 0;
   bool operator==(const RateHistory&) const = default;
 };
 
-// The keys that are no longer in use. If a CA rotation exposes them, the task asks the ACME server to
-// deactivate their accounts and to revoke their certificates.
+// The ACME accounts and the certificates that are no longer in use, with their keys. A key counts as exposed
+// once a later CA rotation has finished. PublicCertificateTask then asks the ACME server to deactivate the
+// account, or to revoke the certificate, that the key belongs to.
 struct FormerKeys {
   std::vector<StoredAccount> exposed_accounts;
-  // Replaced certificates, which are kept with their keys so that they can be revoked if a CA rotation
-  // exposes those keys. Each `chain_pem` holds only the certificate, not its issuers.
+  // Certificates that have been replaced. Each is kept with its key, so that the certificate can be revoked
+  // if the key later counts as exposed. Each `chain_pem` holds only the certificate, not its issuers.
   std::vector<StoredCertificate> certificates;
   std::int64_t retry_unix_s = 0;
   std::string error;

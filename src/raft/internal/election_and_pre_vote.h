@@ -28,9 +28,10 @@ void campaign(CoreState& state);
 // - This node is a voter in its last committed configuration or in a later one.
 [[nodiscard]] bool may_lead(const CoreState& state);
 
-// Returns true if this follower has heard from its leader, or this leader from a quorum, within the election
-// timeout. While the lease holds, the node ignores pre-vote requests, and ignores vote requests for a newer
-// term unless they are part of a leadership transfer.
+// On a follower, returns true if the follower has heard from its leader within the election timeout. On a
+// leader, returns true if the leader has heard from a quorum within that time. While the lease holds, the
+// node ignores pre-vote requests, and ignores vote requests for a newer term unless they are part of a
+// leadership transfer.
 [[nodiscard]] bool lease_holds(const CoreState& state);
 // Returns true if any change to the log, term or vote is not stored yet. A node with such a change does not
 // start a pre-vote, because its disk may be hanging. If it won the pre-vote, it would increment its term in

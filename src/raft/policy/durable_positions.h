@@ -32,14 +32,15 @@ class DurablePositions {
   // `saved` is the result of all() that was last saved to disk.
   DurablePositions(const Member& self, const std::vector<DurablePosition>& saved);
 
-  // Call this periodically. On a leader, records how far each member has stored the log. In every role,
-  // forgets other nodes that are no longer members.
+  // Call this periodically. On a leader, the method records how far each member has stored the log. In every
+  // role, it erases the records of other nodes that are no longer members.
   void look(const Core& core);
   // Merges in the records that a peer has sent.
   void hear(const std::vector<DurablePosition>& known);
 
-  // Returns true if `member`, whose current term is `term` and whose log ends at `last`, is known to have
-  // stored more than that.
+  // Returns true if `member` is known to have lost data. `term` is the member's current term, and `last` is
+  // the last index of its log. Data was lost if the member's record has a newer term, or the same term and a
+  // higher index.
   [[nodiscard]] bool has_lost(const Member& member, Term term, Index last) const;
   [[nodiscard]] std::vector<DurablePosition> all() const;
   // Returns the recorded index of `member`, or 0 if there is no record.

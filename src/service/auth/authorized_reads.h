@@ -15,9 +15,10 @@ namespace parley::service {
 
 using SessionQuery = std::move_only_function<void(chat::Reader& reader, const chat::SessionInfo& caller,
                                                   const node::AsOf& as_of)>;
-// Runs `query` in a read snapshot that contains the caller's session. If `stale` is true, reads the local
-// state without a read barrier. A session that is missing from that state is looked up again after a barrier,
-// and is refused only if it is still missing.
+// Looks up the caller's session, and runs `query` in the same read snapshot. If `stale` is true, reads the
+// local state without a read barrier. That state may be too old to contain a new session. So if the session
+// is missing, the lookup is repeated after a barrier, and the call is refused only if the session is still
+// missing.
 void read_as_session(const CallBasePtr& call, bool stale, SessionQuery query);
 // Like read_as_session(), but for a stream or a download. These have no call object on which to report an
 // error, so errors are passed to `on_error`. Unlike read_as_session(), this function bypasses the
@@ -32,8 +33,8 @@ void read_unauthenticated(const CallBasePtr& call, bool stale, Query query);
 void read_as_admin(const CallBasePtr& call, Query query);
 using ViewerQuery =
     std::move_only_function<void(chat::Reader& reader, chat::AccountId viewer, const node::AsOf& as_of)>;
-// Like read_as_admin(), for a query that hides private rooms from admins who are not members. `viewer` is the
-// admin's account, or none for the operator.
+// Like read_as_admin(), for a query that hides a private room from an admin who is not in that room. `viewer`
+// is the admin's account, or none for the operator.
 void read_as_admin_viewer(const CallBasePtr& call, ViewerQuery query);
 // Returns an error unless `account` is an admin.
 [[nodiscard]] base::Result<void> check_admin(chat::Reader& reader, chat::AccountId account);

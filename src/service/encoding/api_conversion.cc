@@ -90,8 +90,9 @@ void fill_details(const chat::MessageDetails& details, chat::AccountId viewer, v
 }
 
 // Returns true if `viewer` cannot see the message that `quote` shows. In a room, such a message lies before
-// the part of the history that `viewer` may read. In a direct conversation, the quote lists the accounts that
-// cannot see it. All recipients share the event, so the quote has to be hidden per viewer.
+// the part of the history that `viewer` may read. In a direct conversation, `quote.hidden_from` lists the
+// accounts that cannot see the message. All recipients share one `event`, which includes the quote. The quote
+// is therefore hidden only when the event is converted for a particular viewer.
 bool is_hidden(const chat::Event& event, const chat::Quote& quote, chat::AccountId viewer) {
   if (event.room_members) {
     return !quote.id.is_none() && quote.id <= find_room_member(event.room_members, viewer)->visible_after;
@@ -320,8 +321,9 @@ bool has_personal_view(const chat::Event& event, chat::AccountId viewer) {
   return changed != nullptr && is_personal_message(event, changed->message, viewer);
 }
 
-// Every dependency on `viewer` in this function must be mirrored in has_personal_view(). Otherwise the event
-// view cache would send one viewer's version to other viewers.
+// Whenever this function gives `viewer` an individual version of the event, has_personal_view() must return
+// true. EventViewCache shares one response among all viewers for whom has_personal_view() returns false, so a
+// missed case would send one viewer's version to other viewers.
 void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse& out) {
   out.set_position(event.position.value());
   if (viewer == event.author) {

@@ -16,8 +16,8 @@ namespace {
 
 using ImportCall = CallPtr<v1::RunImportCommandsRequest, v1::RunImportCommandsResponse>;
 
-// ImportChunk is not in this list, because only the node that has stored a chunk's bytes may report the chunk
-// as stored.
+// The commands that a client may submit with RunImportCommands. ImportChunk is not in this list, because it
+// can mark a chunk as stored. Only the node that has stored the chunk's bytes may propose that command.
 using ImportCommands =
     boost::mp11::mp_list<chat::StartImport, chat::ImportAccount, chat::LockForImport, chat::ImportMessage,
                          chat::ImportMembers, chat::UnlockAfterImport, chat::ImportFile, chat::ImportPicture>;

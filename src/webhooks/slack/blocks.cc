@@ -45,8 +45,8 @@ void write_link_button(const Conversion& conversion, const Json& button) {
   }
 }
 
-// Writes an accessory, or an element of a `context` or `actions` block. Controls without a URL are left out,
-// because they would only call the sender's Slack app.
+// Writes the `accessory` of a `section` block, or an element of a `context` or `actions` block. Buttons and
+// menu options without a URL are left out, because a click on them would only call the sender's Slack app.
 void write_element(const Conversion& conversion, const Json& element) {
   const std::string type = text_member(element, "type");
   if (type == "image") {

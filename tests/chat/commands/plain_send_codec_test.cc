@@ -12,8 +12,8 @@
 namespace parley::chat {
 namespace {
 
-// Returns a send whose numbers are zero or have a random bit width. The body's length is often near a value
-// at which its varint length prefix needs one more byte.
+// Returns a SendMessage in which each numeric field is either zero or a random number with a random bit
+// width. The body's length is often near a value at which its varint length prefix needs one more byte.
 SendMessage random_plain_send(std::mt19937_64& random) {
   const auto number = [&]() -> std::uint64_t {
     const std::uint64_t shift = random() % 64;

@@ -85,8 +85,8 @@ TEST_F(WatchTest, SinkIsNotCalledAfterSubscriptionIsDestroyed) {
 }
 
 // A follower with a stalled disk still forwards writes, and the other nodes commit them, so its clients'
-// writes succeed. But its watches deliver no new events. Their heartbeats must report ever older data
-// (`age_ms`), so that the clients know to move to another node.
+// writes succeed. But its watches deliver no new events. The heartbeats of these watches must report that the
+// follower's data is getting older (`age_ms`), so that the clients know to move to another node.
 TEST_F(WatchTest, FollowerWithStalledDiskReportsGrowingAge) {
   start_cluster(3, [](ReplicaOptions& options) {
     options.limits.watch.heartbeat_interval = std::chrono::milliseconds(50);

@@ -1,5 +1,5 @@
-// A library for LD_PRELOAD. After the program's exit handlers have run, it prints whether OpenSSL is still
-// usable, as it must be for any thread that is still running.
+// A library for LD_PRELOAD. After the program's exit handlers have run, the library prints whether OpenSSL is
+// still usable. OpenSSL must stay usable, because other threads may still be running.
 #include <openssl/crypto.h>
 
 #include <cstdio>

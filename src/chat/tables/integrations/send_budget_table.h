@@ -13,14 +13,15 @@
 
 namespace parley::chat {
 
-// The id of the account or incoming hook that a send budget belongs to. Both kinds of id are log positions,
-// so an id never belongs to both.
+// The id of the account or incoming hook that a send budget belongs to. An id is the log position that
+// created the account or the hook, so an account and a hook never have the same id.
 using BudgetOwner = base::StrongId<struct BudgetOwnerTag>;
 
 struct SendBudget {
   BudgetOwner owner;
-  // What is left in the bucket at `at_ms`. One write costs 60,000, the number of milliseconds in a minute, so
-  // that the bucket gains exactly RateLimit::per_minute in each millisecond and no rounding is needed.
+  // The number of credits in the token bucket at the time `at_ms`. One write costs 60,000 credits, because a
+  // minute has 60,000 milliseconds. The bucket thus gains exactly RateLimit::per_minute credits in each
+  // millisecond, and no rounding is needed.
   std::int64_t credit = 0;
   std::int64_t at_ms = 0;
 };
