@@ -226,8 +226,8 @@ class BackupWriter {
 
   // If this backup did no full check but found damage, requests a full check, because one damaged object
   // suggests that there are more. After a full check, clears the request only if no damaged object remains.
-  // The request must otherwise stay, because a backup without a full check compares only the size of most
-  // objects. A later backup would therefore trust a damaged object that has the right size.
+  // If the request were cleared while damage remains, the next backup would do no full check. That backup
+  // would compare only the size of most objects, and would trust a damaged object that has the right size.
   Result<void> update_full_check_request() const {
     if (!is_full_check_) {
       return repaired_objects_ + unrepaired_objects_ > 0 ? repository_.request_full_check() : Result<void>();

@@ -12,9 +12,9 @@ namespace {
 constexpr std::size_t kMaxProviderUrlBytes = 2048;
 constexpr std::string_view kDiscoveryPath = "/.well-known/openid-configuration";
 
-// Returns whether `url` is a well-formed HTTPS URL without a fragment. The outbound client checks only the
-// URLs that the node itself requests. Only browsers request the provider's authorization URL, so the
-// provider's URLs must be checked here.
+// Returns whether `url` is a well-formed HTTPS URL without a fragment. The outbound client also checks a URL
+// whenever the node sends a request to it. That is not enough for the provider's authorization URL: only
+// browsers open that URL, so the outbound client never sees it.
 bool is_https_url(const std::string& url) {
   return url.starts_with("https://") && url.size() <= kMaxProviderUrlBytes && !url.contains('#') &&
          std::ranges::all_of(url, [](unsigned char byte) { return byte > ' '; }) &&

@@ -108,7 +108,8 @@ class Log {
   // afterwards to free the space.
   [[nodiscard]] DiskResult<void> compact(const raft::CompactionPoint& point);
   // Continues the log in the next segment although the current segment is not full, so that the current
-  // segment can be deleted once its entries are compacted. Once they are, call delete_compacted_segment().
+  // segment can be deleted once its entries are compacted. They may be compacted already, so call
+  // delete_compacted_segment() after this method.
   [[nodiscard]] DiskResult<void> start_new_segment();
   // Deletes the oldest segment if compaction has made all of it obsolete. It deletes only one segment per
   // call, because each deletion needs a sync of the folder, during which batches must wait. Returns false if
@@ -125,8 +126,8 @@ class Log {
                                                           std::size_t max_size_bytes) const;
 
   // Takes segments from the newest backwards, until their sizes add up to at least `size_bytes`. Returns the
-  // index of the last entry before those segments, so a compaction up to that index keeps them. Returns none
-  // if there is no such entry.
+  // index of the last entry before those segments, which is the highest index up to which a compaction keeps
+  // them. Returns none if there is no such entry, or if all segments together are smaller than `size_bytes`.
   [[nodiscard]] raft::Index last_before_newest(std::uint64_t size_bytes) const;
 
   // The number of batches that were synced since open(). For tests and metrics.

@@ -372,9 +372,10 @@ class PowerFailsAtOne : public PowerFails {
     return send_text(*sender, "recipient", body);
   }
 
-  // Returns whether the node's log ends before `position` and its configuration still has five voters. With
-  // fewer voters, the nodes that stored the write would not be a bare majority. The method first waits until
-  // the node reports no leader, because by then the node has processed any delayed appends.
+  // Returns whether the node's log ends before `position` and its configuration still has five voters. Fewer
+  // voters would mean that the leader has demoted a voter, which the scenario must avoid (see kMaxIsolation).
+  // The method first waits until the node reports no leader, because by then the node has processed any
+  // delayed appends.
   [[nodiscard]] bool has_missed(int node, std::uint64_t position) {
     std::optional<v1::GetStatusResponse> status;
     const bool is_leaderless = wait_until([&] {

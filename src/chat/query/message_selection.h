@@ -24,9 +24,8 @@ class MessageSelection {
   // messages even if more messages are selected, so the caller must not rely on getting more.
   [[nodiscard]] LaneMerge merge(bool newest_first, MessageId from, std::size_t limit) const;
   // Returns the last selected message that was sent before `unix_ms`, or none. The binary search assumes that
-  // send times rise with ids. If a leader's clock was set back, the send times can reach `unix_ms`, fall
-  // below it, and reach it again. The search may then return the message just before the first time that they
-  // reach `unix_ms`, or the message just before the second time.
+  // send times rise with ids, which may be untrue if a leader's clock was set back. For example, if the send
+  // times are 10, 30, 15 and 40, a search for 20 may return the message sent at 10 or the message sent at 15.
   [[nodiscard]] MessageId last_sent_before(std::int64_t unix_ms) const;
   // Returns the newest kMaxJoinsPerPage join notices strictly between the two positions, except those in a
   // hidden past. The result is empty unless the selection is a room's history.

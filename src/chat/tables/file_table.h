@@ -1,6 +1,6 @@
-// FileTable stores the files, the hashes of their chunks, the messages, accounts and rooms that use each
-// file, and the space that each account's files take. These tables exist from state format 3 on. Private to
-// chat, and used only on the thread that owns the Store.
+// FileTable stores the files and the hashes of their chunks. It also records which messages, accounts and
+// rooms use each file, and how much space each account's files take. These tables exist from state format 3
+// on. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <optional>

@@ -100,11 +100,13 @@ Result<std::vector<PersonId>> MemberWriter::not_yet_added(const std::vector<Pers
   return people;
 }
 
-// Returns the id up to which the room's messages are hidden from `person`. The export has a last message that
-// the person may not see, followed by a first message that the person may see. The two usually have no other
-// message between them in the room, but there are exceptions. The result is therefore the greater of two ids:
-// - The id just before the first visible message. An earlier import may have put messages between the two
-//   that the source chat has erased since, and this id hides them too.
+// Returns the id up to which the room's messages are hidden from `person`. In the export, the last message
+// that is hidden from the person is followed by the first message that is visible to the person. In the room,
+// those two messages are usually adjacent too, but not always. The result is therefore the greater of these
+// ids:
+// - The id just before the first visible message. This id also hides any messages that lie between the last
+//   hidden message and the first visible message. Such messages come from an earlier import, and the source
+//   chat has erased them since.
 // - The id of the last hidden message. This id is the greater one if an older export is imported after a
 //   newer one, because the older, hidden messages are then appended after the visible ones.
 Result<chat::MessageId> MemberWriter::hidden_up_to(PersonId person) {

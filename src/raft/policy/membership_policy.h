@@ -111,9 +111,9 @@ class MembershipPolicy {
 
   // Returns the decision that makes this ineligible leader hand over or step down, or nullopt while a
   // handover is pending. Call this method as soon as the node becomes ineligible, instead of waiting for
-  // tick() to make the same decision. The reason is that the node still accepts proposals until the decision
-  // is carried out. During such a wait, the caller might retry writes that this node failed to apply. Those
-  // retries would be appended to this node's log again instead of going to a new leader.
+  // tick() to make the same decision. The node still accepts proposals until the decision is carried out. If
+  // the caller retried a write that this node failed to apply, the retry would therefore be appended to this
+  // node's log again instead of going to a new leader.
   [[nodiscard]] std::optional<Decision> abdicate(const Core& core, const Candidacies& candidacies);
 
   // Admits `applicant`, a running node with an empty log, as a learner. If a member with the same id has been
