@@ -163,8 +163,9 @@ wal::DiskResult<void> Journal::replay() {
   std::string_view records = *content;
   while (const auto blob = take_record(records)) {
     if (!is_intact(*blob)) {
-      // Skip a damaged record. One possible cause is a crash during an append. In that case the record was
-      // never acknowledged, so skipping it is safe.
+      // Skip a damaged record. If a crash during an append caused the damage, the record was never
+      // acknowledged, so no stored blob is lost. If the damage has another cause and the blob's own file is
+      // missing too, the scrubber fetches the blob again.
       continue;
     }
     hashes_.push_back(blob->hash);

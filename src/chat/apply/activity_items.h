@@ -36,9 +36,11 @@ class ActivityItems {
   // Returns the largest count for which try_charge() would succeed.
   [[nodiscard]] std::size_t allowance();
   // Charges `count` items to this second's item budget. A count of at most `max_items_outside_budget` is free
-  // and always succeeds. Returns false if the items do not fit, and the caller must then defer the change. A
-  // failure also uses up the rest of the budget, which saves work for later commands in the same second: a
-  // reply in a thread reads only about allowance() followers before it decides to defer its change.
+  // and always succeeds. Returns false if the items do not fit, and the caller must then defer the change.
+  //
+  // A failure also uses up the rest of the budget, so allowance() drops to `max_items_outside_budget` until
+  // the next second. That makes later commands in the same second cheaper. For example, a reply in a thread
+  // loads only about allowance() of the thread's followers to decide whether its change must be deferred.
   [[nodiscard]] bool try_charge(std::size_t count);
 
  private:

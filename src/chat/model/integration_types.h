@@ -50,8 +50,9 @@ enum class HookKind : std::uint8_t {
 // Limits how fast one account or incoming hook may send.
 struct RateLimit {
   std::uint32_t per_minute = 0;  // The sustained rate. 0 means that there is no limit.
-  // The number of sends, edits, reactions and pins that are allowed at once after an idle period. Retractions
-  // do not count. At least 1 if there is a limit.
+  // The number of sends and message changes that are allowed at once after an idle period. A message change
+  // is an edit, or adding or removing a reaction or a pin. Retractions do not count. At least 1 if there is a
+  // limit.
   std::uint32_t burst = 0;
   bool operator==(const RateLimit&) const = default;
 };

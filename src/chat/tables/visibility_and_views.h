@@ -18,10 +18,11 @@ namespace parley::chat {
 [[nodiscard]] bool can_see_quote_of(Store& store, AccountId account, const MessageLocation& location);
 // Whether `account` is a member of the room, or one of the two accounts of the direct conversation.
 [[nodiscard]] bool is_in_conversation(Store& store, AccountId account, ConversationId conversation);
-// Returns the lanes of a direct conversation that must be read to list its messages. The caller passes the
-// wanted lanes in `lanes`, without the bit kLaneThreadOnly. Each of them has a counterpart with that bit set,
-// which holds thread-only replies. Depending on `replies`, the result has the wanted lanes, their
-// counterparts, or both. The result may omit empty lanes.
+// Returns the lanes of a direct conversation that must be read to list its messages. A lane is identified by
+// a number whose bits are flags (see chat/model/lanes.h). `lanes` lists the wanted lanes, which must not have
+// the flag kLaneThreadOnly. Each of them has a counterpart that has this flag and holds thread-only replies.
+// Depending on `replies`, the result has the wanted lanes, their counterparts, or both. The result may omit
+// empty lanes.
 [[nodiscard]] std::vector<Lane> select_lanes(Store& store, ConversationId conversation,
                                              std::vector<Lane> lanes,
                                              ThreadReplies replies = ThreadReplies::included);

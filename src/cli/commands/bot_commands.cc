@@ -138,8 +138,9 @@ ExitCode add_bot_to_room(RpcHelper& rpc, const BotArgs& args, const v1::Bot& bot
       request, base::escape_line(fmt::format("{} is a member of #{}", bot.name(), room->name())));
 }
 
-// Returns the id of the room whose name an admin has entered as `typed`. An admin cannot look up a private
-// room without being a member of it. If the bot is in such a room, `typed` may therefore be the room's id.
+// Returns the id of the room that an admin has entered as `typed`. `typed` is normally the room's name. But
+// an admin cannot look up a private room without being a member of it. So if the bot is in such a room, the
+// admin can enter the room's id instead.
 std::expected<std::uint64_t, ExitCode> find_id_of_bot_room(RpcHelper& rpc, const v1::Bot& bot,
                                                            const std::string& typed) {
   for (const v1::BotRoom& room : bot.rooms()) {

@@ -52,9 +52,10 @@ class Directory {
   // conversation.
   ConversationId find_or_add_room_for_outsiders(ConversationId direct);
 
-  // Declares that the key of each message has the form "TIME:AUTHOR", where AUTHOR is the key of a person.
-  // The importer may append a suffix that starts with "#" or "+" to a message's key. The declaration lets a
-  // repeated import recognize a message whose author has been renamed in the source chat.
+  // Declares that the key of each message starts with "TIME:AUTHOR", where AUTHOR is the key of a person.
+  // AUTHOR ends at the end of the key, or at a "#" or "+". These characters begin a suffix that the importer
+  // appends to keep keys unique. The declaration lets a repeated import recognize a message whose author has
+  // been renamed in the source chat.
   void set_message_keys_name_authors() { message_keys_name_authors_ = true; }
   [[nodiscard]] bool message_keys_name_authors() const { return message_keys_name_authors_; }
 

@@ -29,8 +29,8 @@ class HeartbeatReports {
   // the space level.
   void attach(RaftMessage& out, SteadyTime now);
   // Records the values that the sender has attached to `message`, such as its wall time. The wall time in a
-  // request is recorded only if the sender is the leader. Raft must therefore have handled the message first,
-  // because the message may come from a new leader.
+  // request is recorded only if this node knows the sender as the leader. This node learns of a new leader
+  // only when Raft handles a message from that leader. Raft must therefore have handled `message` first.
   void on_message(const raft::Member& from, const RaftMessage& message, SteadyTime now);
 
  private:

@@ -4,8 +4,9 @@
 //
 // Nodes exchange the position up to which each member's log was durable. Each node writes these positions to
 // its own log, so that it still knows them after a restart. If a node's log ends before the position that was
-// recorded for that node, the node stops sending and receiving Raft messages. It waits until the leader has
-// demoted it to a learner, and then wipes its data and rejoins as a new incarnation.
+// recorded for that node, the node stops sending and receiving Raft messages. The leader demotes the node to
+// a learner as soon as the other voters can continue without it. The node then wipes its data and rejoins as
+// a new incarnation.
 //
 // Each member has two positions: a durable position (raft::DurablePositions) and a committed position
 // (raft::CommittedPositions). Messages and the log carry both kinds in one list, in which a member's first

@@ -30,8 +30,9 @@ void SnapshotInstaller::tick(bool is_bootstrapped, bool may_compact, bool can_le
   // been compacted, because replaying the log can rebuild a missing state but cannot replace an existing one.
   //
   // Only a compaction point can record the name of the new state file. A log that has never been compacted
-  // has no compaction point, so installing the snapshot creates one at entry 1. Only applied entries may be
-  // compacted. With such a log, the request therefore waits until entry 1 has been applied.
+  // has no compaction point, so installing the snapshot must compact that log up to entry 1. An entry may be
+  // compacted only after it has been applied. So if the log has never been compacted, the request waits until
+  // entry 1 has been applied.
   const bool is_uncompacted = log_.core().compaction().index.is_none();
   const bool may_request =
       can_leader_send &&

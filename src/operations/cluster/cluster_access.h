@@ -59,9 +59,10 @@ class ClusterAccess {
   // unknown outcome, read the record to find out whether the write happened.
   [[nodiscard]] virtual base::Result<base::Position> write(const Record& record) = 0;
 
-  // Returns the highest id among the current and former members. Each node announces its addresses by writing
-  // them to the state, and a former member is included only if it has done so. Those addresses are read with
-  // a read barrier.
+  // Returns the highest id among the current and former members. The ids of former members come from the
+  // state: each node announces its id and addresses by writing them there, and they stay after the node's
+  // removal. A former member that never announced its addresses is therefore not included. The state is read
+  // with a read barrier.
   [[nodiscard]] virtual base::Result<base::NodeId> highest_node_id() = 0;
 
   // Sends a request of at most 64 KiB to the handler that the member `to` has set for `topic`, and waits for

@@ -51,8 +51,8 @@ class AttemptRunner::Mailbox {
  public:
   explicit Mailbox(std::function<void()> wake) : wake_(std::move(wake)) {}
 
-  // Queues `event` and wakes the delivery task, unless the event reports that a request timed out. The task
-  // finds such an event at its next poll. If these events woke the task too, each request to a hanging
+  // Queues `event`. Also wakes the delivery task, unless the event reports that a request timed out. The task
+  // finds a timeout event at its next poll. If timeout events woke the task too, each request to a hanging
   // receiver would make the task run an extra round.
   void post(AttemptEvent event) {
     const std::scoped_lock lock(mutex_);

@@ -38,10 +38,10 @@ struct MentionTarget {
 // Adds `message` to `targets` if it can contain a mention.
 void add_mention_target(chat::SendMessage& message, std::vector<MentionTarget>& targets);
 
-// Fills in the mentions of `targets`, and then runs `propose`, which may happen on any thread. After an
-// error, such as a malformed token, the client's `call` fails and `propose` does not run. `propose` must own
-// the commands to which the targets point. If state format 5 is not usable (see is_format_usable()), the
-// mentions stay absent, and the state machine applies its older rules.
+// Fills in the mentions of `targets`, and then runs `propose`. `propose` may run on any thread. After an
+// error, such as a malformed session token, the client's `call` fails and `propose` does not run. `propose`
+// must own the commands to which the targets point. If state format 5 is not usable (see is_format_usable()),
+// the mentions stay absent, and the state machine applies its older rules.
 //
 // If one session has several API calls in progress, their `propose` callbacks run in the order in which they
 // were passed to this function. This also holds for a call with no targets.

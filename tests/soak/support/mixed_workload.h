@@ -58,7 +58,8 @@ class MixedWorkload {
   void finish();
   // The next three methods may be called only after finish().
   [[nodiscard]] const std::vector<Operation>& history() const { return history_; }
-  // Returns a description of each failed operation. history() omits these operations:
+  // Returns a description of each failed operation. A failed operation is not in history(). The following
+  // count as failed:
   // - a read that failed
   // - a send that was refused
   // - a write whose outcome stayed unknown
