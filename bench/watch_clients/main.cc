@@ -4,8 +4,8 @@
 //   watch TOKEN DESTINATION   adds a watch for TOKEN's account, which expects the messages to DESTINATION
 //   wait MESSAGES HEARTBEATS  waits until all watches are served, and have received a total of MESSAGES
 //                             messages since the start and HEARTBEATS heartbeats since this command. It
-//                             stops waiting after a minute. In both cases, it then prints the totals as one
-//                             line of JSON
+//                             gives up after a minute. Whether or not it gave up, it then prints the totals
+//                             as one line of JSON
 //
 // DESTINATION names a room or a recipient (see watcher.h). A watch is "served" if it is open and has received
 // a response.

@@ -3,8 +3,8 @@
 //
 // 1. It asks the state which blobs are referenced, with a linearizable read.
 // 2. It deletes the blobs that are not referenced (rule 21).
-// 3. It verifies the contents of the blobs that are known to be damaged. Every 30 minutes, it also verifies
-//    the blobs of one bucket. On request, it verifies all blobs.
+// 3. It verifies the contents of the blobs that were damaged when they were last read. Every 30 minutes, it
+//    also verifies the blobs of one bucket. On request, it verifies all blobs.
 // 4. It fetches missing and damaged blobs from other nodes.
 //
 // The scrubber stores nothing across restarts. Passive. Used only on the blob thread.
@@ -24,8 +24,8 @@ class Scrubber {
  public:
   Scrubber(Store& store, Fetcher& fetcher, Environment& env) : store_(store), fetcher_(fetcher), env_(env) {}
 
-  // Schedules a round. Call this when the store may no longer agree with the state. Until this method is
-  // first called, the scrubber starts no periodic rounds. It runs a round only on request, for example
+  // Schedules a round. Call this when the store may no longer agree with the state. The first call also
+  // enables the periodic rounds. Before that call, the scrubber runs a round only on request, for example
   // through request_round() or handle_request().
   void schedule_round();
   // Call this when a node connects or disconnects. A scheduled round then starts without the pause that

@@ -228,9 +228,9 @@ class Operations::Parts final : public service::OperationsApi {
     return replica.open_backup_source(stop);
   }
 
-  // Returns whether the cluster was a rehearsal. A restored cluster may be unable to decrypt its stored keys
-  // for pushes and webhooks. Such keys are replaced first, so that delivery can start as soon as the
-  // rehearsal has ended.
+  // Ends the rehearsal, and returns whether the cluster was a rehearsal. A restored cluster may be unable to
+  // decrypt its stored keys for pushes and webhooks. This function replaces such keys first, so that delivery
+  // can start as soon as the rehearsal has ended.
   base::Result<bool> end_rehearsal() {
     if (const auto replaced = integrations_.replace_unreadable_keys(); !replaced) {
       return std::unexpected(replaced.error());

@@ -23,10 +23,11 @@ struct CertificateProblem {
 };
 
 // Verifies the certificate chain of `server`, ignoring host names, and returns its most severe problem. The
-// problem's `text` is worded to follow the words "the certificate in FILE". The trusted roots are those of
-// the system, and the self-signed certificates in `extra_roots_pem`. A chain that leads to any other root is
-// accepted too, because clients may have installed that root. Such a chain must still include the issuer of
-// the leaf certificate.
+// problem's `text` is worded to follow the words "the certificate in FILE".
+//
+// The known roots are those of the system, and the self-signed certificates in `extra_roots_pem`. An unknown
+// root is not a problem in itself, because clients may have installed that root. But the issuer of the leaf
+// certificate must be either in the chain or a known root. Otherwise the problem is `missing_issuer`.
 [[nodiscard]] CertificateProblem verify_chain(const Credential& server, std::string_view extra_roots_pem,
                                               std::int64_t now_unix_s);
 

@@ -305,12 +305,12 @@ class Reader {
   [[nodiscard]] base::Result<std::optional<CommandResult>> stored_result(const Command& command);
 
   // Returns the events of all accounts in a range of positions, so that one scan can serve all resuming
-  // watches. The range excludes the position `after`. It ends at `until` or at the end of the snapshot,
-  // whichever comes first.
+  // watches. The range starts just after the position `after`. It ends at `until` or at the last position in
+  // the current read snapshot, whichever comes first.
   //
-  // One call reads at most `limit` message rows and at most `limit` event rows. A `limit` above 1,000 is
-  // treated as 1,000. Returns nullopt if `after` is too old to replay, in which case the watch must be sent a
-  // resync.
+  // One call reads at most `limit` message rows and at most `limit` event rows, so it may cover only a part
+  // of the range (see Replay::through). A `limit` above 1,000 is treated as 1,000. Returns nullopt if `after`
+  // is too old to replay. A watch that resumes from such a position must be sent a resync.
   [[nodiscard]] base::Result<std::optional<Replay>> events_between(Position after, Position until,
                                                                    std::size_t limit);
   // Like events_between(), but for a single account. Returns at most `limit` events, oldest first. If the

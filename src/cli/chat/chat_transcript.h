@@ -31,8 +31,9 @@ class ChatTranscript {
   // conversation, returns a short notice if this account is the message's recipient or is mentioned, and
   // otherwise nullopt.
   [[nodiscard]] std::optional<std::string> line_for_message(const v1::Message& message);
-  // If the event is a new message, returns the result of line_for_message(). Of the other events, only a
-  // change to this conversation's messages or room, or the deletion of the other account, yields a line.
+  // If the event is a new message, returns the result of line_for_message(). Any other event yields a line
+  // only if it changes this conversation's messages or room, or if it reports that the account
+  // `parties().peer_id` was deleted.
   [[nodiscard]] std::optional<std::string> line_for_event(const v1::WatchResponse& event);
 
   // Returns the ids of displayed incoming messages that must be marked as read. Each id is returned once.

@@ -92,9 +92,9 @@ class RpcHelper {
     }
     return code;
   }
-  // A CLI command that makes several writes uses this method for all but the last. Makes a write call, and
-  // returns the response without printing it. On failure, prints the error and returns the exit code. If the
-  // outcome is unknown, `advice` is passed to CliContext::report_unknown_outcome().
+  // Makes a write call, and returns the response without printing it. A CLI command that makes several writes
+  // uses this method so that it can continue after a write. On failure, prints the error and returns the exit
+  // code. If the outcome is unknown, `advice` is passed to CliContext::report_unknown_outcome().
   template <class Response>
   std::expected<Response, ExitCode> write_step(const auto& request, std::string_view advice) {
     const client::WriteOutcome<Response> outcome = write_silently<Response>(request);

@@ -54,8 +54,8 @@ class StreamFeed {
   void on_blocked(Time now);
   void on_drained() { cut_off_deadline_.reset(); }
 
-  // A client has limited time to read the rest of a stream after the stream has finished or was cut off. (A
-  // stream is cut off, which ends it with an error, if its client reads too slowly.) Returns true if that
+  // If a client reads too slowly, its stream is *cut off*: the stream ends with an error. Once a stream has
+  // finished or was cut off, the client has limited time to read the remaining data. Returns true if that
   // time has run out. The connection then aborts the stream. Downloads are exempt: the connection aborts a
   // download only if it makes no progress.
   [[nodiscard]] bool is_client_too_slow(Time now) const;

@@ -173,12 +173,13 @@ bool MembershipManager::is_membership_certain() const {
          !status.change_under_way;
 }
 
-// Returns true if a member with this id has recently responded to this leader. query_non_members() does not
-// query a non-member that has the same id as such a live member.
+// Returns true if a member with this id has recently responded to this leader.
 //
-// If the member is silent, it may have lost its disk, and the non-member may be its replacement. The
-// replacement can be missing from the configuration because a change of leader dropped the entry that added
-// it. The non-member is therefore queried in this case, so that the leader can add it again.
+// A non-member can have the same node id as a member, but a different incarnation. query_non_members()
+// queries such a non-member only while the member does not respond. An unresponsive member may have lost its
+// disk, and the non-member may be its replacement. The replacement can be missing from the configuration
+// because a change of leader dropped the entry that added it. The query lets the leader add the replacement
+// again.
 bool MembershipManager::has_live_member(base::NodeId id) const {
   const raft::Status status = log_.core().status();
   return std::ranges::any_of(status.peers, [id](const raft::PeerStatus& peer) {

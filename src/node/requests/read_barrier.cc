@@ -71,8 +71,9 @@ void ReadBarrierRequester::on_status(const LogStatus& status, SteadyTime now) {
   if (has_leader_ && !status.leader) {
     leaderless_since_ = now;
   }
-  // When there is a leader again, make a probe due at once. The next tick then requests a read barrier even
-  // if no read is waiting, which updates the reported age of stale reads.
+  // When there is a leader again, treat the probe interval as elapsed. The next tick then requests a read
+  // barrier even if no read is waiting. Stale reads report their age since the last successful barrier, so
+  // the new barrier brings that age down.
   if (!has_leader_ && status.leader) {
     last_requested_at_ = now - limits_.probe_interval;
   }

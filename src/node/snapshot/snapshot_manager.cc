@@ -43,8 +43,8 @@ void SnapshotManager::tick(const std::optional<raft::BootstrapRecord>& bootstrap
   }
 }
 
-// Each purge round starts a new log segment. The entries that precede the previous round's new segment then
-// count as expired. Expired entries are due for compaction.
+// Each purge round starts a new log segment. One round later, all entries before that segment expire, which
+// makes them due for compaction.
 void SnapshotManager::purge(SteadyTime now) {
   if (now >= grace_period_end_) {
     compactor_.end_grace_period();
