@@ -1,5 +1,5 @@
-// FakeServer is an ACME server in memory, which implements outbound::Sender. The code under test therefore
-// passes its HTTP requests directly to this class. It checks nonces and the sequence of the protocol's steps,
+// FakeServer is an ACME server in memory. It implements outbound::Sender, so the code under test passes its
+// HTTP requests directly to this class. FakeServer checks nonces and the sequence of the protocol's steps,
 // and issues real certificates on a clock that the test controls. It does not check the signatures of
 // requests; the tests against the real ACME server pebble cover those. Not thread-safe.
 #pragma once

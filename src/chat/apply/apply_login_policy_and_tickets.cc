@@ -15,8 +15,8 @@ bool CommandExecutor::is_recent_login(const Principal& principal) {
 
 // Returns the `target` account of an admin's command that changes how a person logs in, for example by
 // removing their second factors. The target must not be the admin's own account. Changing one's own way of
-// logging in normally needs a recent login, but an admin's command does not. A stolen session token of an
-// admin would thus be enough to change how that admin logs in.
+// logging in normally needs a recent login, but an admin's command does not need one. So if admins could
+// target themselves, a stolen session token of an admin would be enough to change how that admin logs in.
 std::expected<AccountId, Verdict> CommandExecutor::other_person_to_administer(
     const std::optional<Principal>& principal, const AccountRef& target) {
   if (!may_administer(principal)) {

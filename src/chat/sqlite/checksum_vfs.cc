@@ -436,10 +436,11 @@ std::shared_ptr<DatabaseChecksums> ChecksumVfs::State::get_or_load(const std::st
 }
 
 // Loads the checksum file if it is recent enough. The file's header holds the salt of SQLite's WAL at the
-// time of saving, and SQLite increments that salt whenever it restarts its WAL. The file is saved just before
-// each restart. So if the saved salt is the current or the previous one, only the pages in the current WAL
-// can have changed since the file was saved. The checksums of those pages are discarded, because it is
-// unknown which of those pages have already reached the database on disk.
+// time of saving, and SQLite increments that salt whenever it restarts its WAL. Before each restart, a
+// checkpoint syncs the database, and that sync also saves the checksum file. So if the saved salt is the
+// current or the previous one, only the pages in the current WAL can have changed since the file was saved.
+// The checksums of those pages are discarded, because it is unknown which of those pages have already reached
+// the database on disk.
 void ChecksumVfs::State::load(const std::string& path, DatabaseChecksums& database) const {
   const auto wal = VfsFile::open(*real, path + std::string(kWalSuffix));
   const std::string wal_header = wal ? wal->read(0, kWalHeaderBytes) : "";

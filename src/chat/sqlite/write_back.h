@@ -14,8 +14,8 @@ namespace parley::chat {
 
 inline constexpr ::off_t kWriteBackPartBytes = ::off_t{512} * 1024;
 
-// Blocks until the bytes from offset `begin` to offset `end` are written to the disk. If `stop` is triggered,
-// the function returns after the current part.
+// Writes the bytes from offset `begin` to offset `end` to the disk, in parts of kWriteBackPartBytes, and
+// blocks until they are written. If `stop` is triggered, the function returns after the current part.
 //
 // Returns the errno of a failed write, or zero. The kernel might not report that failure again to a later
 // sync, so the caller must handle it. Other errors, such as a kernel without sync_file_range(), are ignored.

@@ -52,8 +52,8 @@ class Progress {
 };
 
 // Formats a status line such as "sending ... 3 s", shortened to fit into one row. A longer line would wrap,
-// and Progress would then be unable to erase all of it. Shortening keeps the text's last clause, such as ";
-// retrying", if that fits.
+// and Progress would then be unable to erase all of it. If `text` ends with a clause such as "; retrying",
+// the shortened line keeps that clause, provided that the clause fits.
 [[nodiscard]] std::string format_progress_line(std::string_view text, long seconds, std::size_t columns);
 
 }  // namespace parley::cli

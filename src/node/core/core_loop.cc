@@ -105,9 +105,10 @@ void CoreLoop::run_iteration(std::deque<CoreEvent> events, SteadyTime now) {
   log_.on_applied(base::Position(progress_.applied.load(std::memory_order_acquire)));
   log_.set_more_proposals_expected(!write_batcher_.is_empty());
   process_log_output();
-  // The status must show a change of membership before any later entry is applied. After the entry that marks
-  // a chunk as stored, an upload reads the status to find out whether the voters have changed (rule 20). With
-  // an outdated status, the upload could succeed although only a minority of the new voters has the chunk.
+  // The status must show a change of membership before any later entry is applied, because uploads rely on
+  // that order (rule 20). An upload waits until a log entry has marked its chunk as stored. The upload then
+  // reads the status to find out whether the voters have changed. With an outdated status, the upload could
+  // succeed although only a minority of the new voters has the chunk.
   status_reporter_.publish_if_configuration_changed(now_);
   maybe_finish_bootstrap();
   apply_batcher_.maybe_submit(log_status_, now_);
@@ -443,9 +444,9 @@ void CoreLoop::update_space_levels() {
       self_.id, disk_quota_.own_level() < SpaceLevel::critical && !health_.apply.needs_snapshot);
 }
 
-// Passes the space level that a majority of the voters reaches to the WriteForwarder. That level determines
-// which writes the WriteForwarder refuses. This function is also called before each batch of writes, so that
-// the refusals begin as soon as the node's status shows that disks are full.
+// Gives the WriteForwarder the space level of a majority of the voters (see DiskQuota::majority_level()).
+// That level determines which writes the WriteForwarder refuses. This function is also called before each
+// batch of writes, so that the refusals begin as soon as the node's status shows that disks are full.
 void CoreLoop::update_write_space_level() {
   std::string reason = disk_quota_.rejection_message(log_.core());
   const SpaceLevel level = reason.empty() ? SpaceLevel::ample : disk_quota_.majority_level(log_.core());

@@ -365,7 +365,7 @@ void WriteForwarder::expire(SteadyTime now) {
 
 // Resends the forwarded writes whose reply is overdue:
 // - If the node to which a write was forwarded is still the leader, the write goes there again under the same
-//   forward id. That id matches a reply to its write, so a reply to any copy is accepted. If each copy had a
+//   forward id. A reply names its write by that id, so a reply to any copy is accepted. If each copy had a
 //   new id, every reply from a slow leader would carry an id that had already been replaced, and would be
 //   ignored.
 // - Otherwise the write returns to the queue, to be sent to the new leader.

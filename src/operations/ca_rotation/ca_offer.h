@@ -1,8 +1,11 @@
 // An offer gives a member the new CA, including its private key, before a CA rotation begins. The member
-// stores the offer, but trusts that CA only once the rotation record names it. An offer is a direct request,
-// so the key never enters the log. A direct request uses only the connection that the sender has dialled to
-// the member's address. A machine with the old key can impersonate a member, but cannot obtain the new key
-// just by connecting to the sender (see docs/security.md).
+// stores the offer, but trusts that CA only once the rotation record names it.
+//
+// An offer is a direct request, so the key never enters the log. A direct request uses only the connection
+// that the sender has dialled to the member's address. This matters because a machine that has the old CA's
+// key can impersonate a member. Connecting to the sender is not enough for that machine to obtain the new
+// key. The machine would have to make the sender dial it, which is harder but possible (see
+// docs/security.md).
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,8 @@
 // StepDownProcedure decides how a leader that is no longer eligible gives up leadership (docs/protocol.md,
 // rules 11 and 16). An *active voter* is another voter that has responded within the election timeout. The
-// leader tries to hand over to each active voter in turn, starting with the best. If none takes over and none
-// is still catching up, the leader steps down. Private to MembershipPolicy. Used only on the core's thread.
+// leader tries to hand over to each active voter in turn, starting with the voter that would make the best
+// leader (see IsBetter). If none takes over and none is still catching up, the leader steps down. Private to
+// MembershipPolicy. Used only on the core's thread.
 #pragma once
 
 #include <cstdint>
