@@ -1,5 +1,5 @@
-// The Target for etcd. Each client has its own set of keys. A write is a Put to one of those keys, and a read
-// is a Range over all of them.
+// The Target for etcd. In a write load, each client repeatedly overwrites one key of its own with a Put. In a
+// read load, each client has kValuesPerRead keys of its own, and reads all of them with one Range call.
 #pragma once
 
 #include "peers/target.h"

@@ -113,9 +113,10 @@ bool is_last_backup_elsewhere(const BackupState& backups) {
 }
 
 std::string describe_last_backup(const BackupState& backups, std::int64_t now_unix_s) {
-  // Name the node that made the backup if the folder may exist only on that node's machine. If the folder is
-  // the one in the local backup-to setting, `is_on_local_disk` decides this. Any other folder cannot be
-  // examined from here, so assume that it is on a local disk.
+  // If the backup is in a folder that may exist only on the machine that made it, the text also names that
+  // machine's node. For the folder in this node's backup-to setting, `is_on_local_disk` says whether that is
+  // the case. This node cannot examine any other folder, so it assumes that such a folder exists on only one
+  // machine.
   const bool names_node = is_last_backup_elsewhere(backups) ? backups.last_good_location.starts_with('/')
                                                             : backups.is_on_local_disk;
   return fmt::format("the last good backup is {} old, in {}{}",

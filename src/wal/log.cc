@@ -325,13 +325,14 @@ void Log::State::publish_batch() {
 }
 
 // Deletes the oldest segment if compaction has made it unnecessary. Returns true if a segment was deleted and
-// the deletion is synced.
+// the deletion is synced. After a transient error, such as having no file descriptor for opening the folder,
+// a later call continues the work.
 //
 // Each deletion is made durable before the next one starts. So even after a crash, only the oldest segments
-// are gone, and the remaining segments have no gap. This also matters for overwritten entries, which stay in
-// their old segment: that segment is always deleted before a newer segment that holds their replacements.
-// After a transient error, such as having no file descriptor for opening the folder, a later call continues
-// the work.
+// are gone. This has two consequences:
+// - The remaining segments have no gap.
+// - Recovery never finds an overwritten entry without the entry that replaced it. The overwritten entry stays
+//   on disk, but its replacement is in the same segment or in a newer one.
 DiskResult<bool> Log::State::delete_compacted_segment() {
   if (auto synced = sync_deletion(); !synced) return std::unexpected(synced.error());
   const std::uint64_t number = segments.begin()->first;

@@ -56,9 +56,9 @@ bool may_skip_host_check(const Request& request) {
          request.has_header("sec-fetch-site");
 }
 
-// Returns true for an origin that is an IP address other than loopback. Behind a proxy that rewrites the Host
-// header (nginx, for example), the origin differs from Host. check() accepts an origin of this kind despite
-// the difference, which is safe for two reasons:
+// Returns true for an origin that is an IP address other than loopback. check() accepts such an origin even
+// if it differs from the Host header. The two differ behind a proxy that rewrites Host, such as nginx.
+// Accepting the origin is safe for two reasons:
 // - DNS rebinding cannot affect an IP address.
 // - A page from another machine would need a CORS preflight to send the API's content types, and check()
 //   rejects that preflight.

@@ -12,8 +12,10 @@ namespace parley::importer {
 namespace {
 
 // A batch ends when its messages reach this total weight (see weight_of()), which is about 800 short
-// messages. The limit bounds the size of a request, the time for which messages that users send during the
-// import wait behind the batch, and the uploads that must be repeated after an interruption.
+// messages. The limit bounds three things:
+// - the size of a request;
+// - how long a batch delays the messages that users send during the import;
+// - the uploads that must be repeated after an interruption.
 constexpr std::size_t kBatchWeight = 450'000;
 
 // Estimates the work that a message causes, in units of one byte of text.

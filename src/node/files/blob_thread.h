@@ -64,7 +64,7 @@ class BlobThread final : public BlobAccess, private blobs::Environment {
   // kind is limited:
   // - A task for a call or for a peer's message holds a permit, and the queue has space for more tasks than
   //   there are permits.
-  // - A task that reports the end of a write job is one of few, because only a few write jobs run at once.
+  // - Each write job queues one task when it ends, and only a few write jobs run at once.
   // - Each other kind has only a few tasks queued at any time.
   void post(Task task);
   // Takes a permit and runs `operation(done)` on the blob thread. If no permit is available, calls `done`

@@ -57,9 +57,10 @@ class MembershipManager {
   // report whether their state is intact, but a peer with an unusable state reports that it is ineligible to
   // lead. So pass false for every ineligible peer.
   void set_has_space_and_intact_state(base::NodeId id, bool value) { candidacies_[id].is_sound = value; }
-  // Records the format of this node's state. Only release 0.1.1 cannot read the list of removed members in a
-  // configuration, and that release supports only the first format. Any later format therefore proves that
-  // every member can read the list.
+  // Records the format of this node's state. The format can prove that every member is able to read the list
+  // of removed members in a configuration. All releases except 0.1.1 can read that list. Release 0.1.1
+  // supports only the first format, and a state reaches a later format only if all members support it. So a
+  // later format proves that no member runs 0.1.1.
   void set_state_format(chat::StateFormat format) { state_format_ = format; }
   // Forgets whether the peers have free space and an intact state, because reports from an earlier term may
   // be out of date.

@@ -11,18 +11,21 @@ namespace {
 bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& objects,
                const node::ChunkRange& range) {
   if (range.view.record.phase == node::FilePhase::emptying) {
-    // Deleting these objects is safe even if the files are later moved to the store again. Such a move first
-    // raises the deletion fence to at least `range.view.position`, and nodes rely only on objects above the
-    // fence. No node will therefore rely on an object that is deleted here.
+    // The nodes have all chunks in this phase, so every object up to `range.view.position` may be deleted.
+    // That is safe even if the files are later moved to the store again. Such a move first raises the
+    // deletion fence to at least `range.view.position`, and nodes rely only on objects above the fence. No
+    // node will therefore rely on an object that is deleted here.
     return object.position <= range.view.position;
   }
   if (object.position > range.view.record.deletion_fence) {
     return false;
   }
-  // The object is at or below the deletion fence. The log recorded the object's chunk no later than
-  // `object.position`, and `range` was read after the fence was raised, so `range` already reflects that
-  // upload. If `range` lacks the chunk, the chunk is therefore not a new one: no file uses it any more. An
-  // object is also unused if it is not the chunk's newest object, and the newest object has the right size.
+  // The state referred to the object's chunk at `object.position` (see chunk_store.h). That position is at or
+  // below the deletion fence, and `range` was read after the fence was set. So `range` is not too old to know
+  // the chunk. If `range` lacks the chunk, no file uses the chunk any more.
+  //
+  // An object is also unused if it is not the chunk's newest object, and the newest object has the right
+  // size.
   const auto chunk = node::find_chunk(range, object.hash);
   const auto newest = newest_object(objects, object.hash);
   return !chunk || (newest != object && newest->size_bytes == chunk->size_bytes);

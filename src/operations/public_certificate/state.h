@@ -84,8 +84,9 @@ struct RateHistory {
 };
 
 // The ACME accounts and the certificates that are no longer in use, with their keys. A key counts as exposed
-// once a later CA rotation has finished. PublicCertificateTask then asks the ACME server to deactivate the
-// account, or to revoke the certificate, that the key belongs to.
+// if a CA rotation has finished since the key was created. If an account's key is exposed,
+// PublicCertificateTask asks the ACME server to deactivate the account. If a certificate's key is exposed,
+// the task asks the server to revoke the certificate.
 struct FormerKeys {
   std::vector<StoredAccount> exposed_accounts;
   // Certificates that have been replaced. Each is kept with its key, so that the certificate can be revoked

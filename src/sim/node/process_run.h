@@ -1,6 +1,6 @@
 // SimulatedNode::ProcessRun is one run of a simulated node's process, from start to exit. It is the
-// counterpart of node::ReplicaComponents and node::ReplicaCorePorts, with scheduler events and random delays
-// in place of threads. Private to SimulatedNode. Not thread-safe.
+// counterpart of node::ReplicaComponents, node::ReplicaCorePorts and node::ReplicaApplierPorts, with
+// scheduler events and random delays in place of threads. Private to SimulatedNode. Not thread-safe.
 #pragma once
 
 #include <fmt/format.h>

@@ -35,9 +35,10 @@ TEST(ClusterClock, NeverFallsBehindTimestampOfEarlierLeader) {
   EXPECT_EQ(clock.make_timestamp(at_ms(1000)).cluster_time_ms, 9900);
 }
 
-// The log may reject a command after its timestamp was made. The next leader continues from the last
-// timestamp in the log, so a change of leader would lose the cluster time that has passed since then.
-// unlogged_cluster_time_ms() reports that amount, and a rejected timestamp must not reduce it.
+// unlogged_cluster_time_ms() returns the cluster time that has passed since the last timestamp in the log. A
+// change of leader would lose this time, because the next leader continues from that timestamp. Making a new
+// timestamp must not reduce the unlogged time, because the log may still reject the command that carries the
+// new timestamp.
 TEST(ClusterClock, TimeCountsAsLoggedOnlyOnceTimestampIsInLog) {
   ClusterClock clock({});
   clock.on_became_leader(at_ms(0));
@@ -101,10 +102,11 @@ TEST(ClusterClock, J16OfTwoClocksUsesLowerUnlessFarBehindLog) {
   EXPECT_EQ(ahead.make_timestamp(at_ms(0)).wall_unix_ms, kToday_ms + 1000);
 }
 
-// The voter's clock is correct, but its second heartbeat response is delayed more than its first. Its time
-// therefore appears a few milliseconds earlier than the log's last timestamp. Of two clocks, the leader uses
-// the later one if the earlier one is far behind the log. A few milliseconds must not count as far, because
-// the leader would then use its own clock, which is a year ahead.
+// The leader knows two clocks: its own, which is a year ahead, and a voter's, which is correct. It uses the
+// earlier of two clocks, unless that clock is far behind the log's last timestamp.
+//
+// The voter's second heartbeat response is delayed more than its first, so the voter's clock appears a few
+// milliseconds behind the log. This small difference must not make the leader switch to its own clock.
 TEST(ClusterClock, J16LateResponseDoesNotSelectClockOneYearAhead) {
   ClusterClock clock({});
   clock.record_own_wall_time(kToday_ms + kYear_ms, at_ms(0));
