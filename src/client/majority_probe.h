@@ -49,9 +49,9 @@ class MajorityProbe {
   bool is_probing_ = false;
   std::string cluster_id_;
   Time due_ = Time::max();
-  // The index of the server that was probed last. The next probe goes to the following server, and the watch
-  // moves to the first suitable one. The initial value is random, so that the watches of a cut-off node do
-  // not all move to the same server.
+  // The index of the server that was probed last. The servers are probed in order, and the watch moves to the
+  // first server that turns out to be writable and up to date. The initial value is random, so that the
+  // watches of a cut-off node do not all move to the same server.
   std::size_t probed_server_;
   std::size_t failed_probes_ = 0;  // Unsuccessful probes since probing started.
   std::unique_ptr<Call> call_;

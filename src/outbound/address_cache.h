@@ -36,10 +36,13 @@ class AddressCache {
   // Returns the host's addresses, or an empty list if no lookup has found any. Returns nullopt if the caller
   // must wait for a lookup. In that case, call find() again after `on_lookup_finished` has run.
   //
-  // The result of a successful lookup is fresh for one minute. After that, find() starts a new lookup, but
-  // still returns the old addresses. If the last lookup finished ten or more minutes ago, the caller must
-  // wait for the new lookup. If a lookup fails, the previous addresses stay in use, however old they are, so
-  // that deliveries continue during an outage of DNS.
+  // After a successful lookup, the behavior depends on how long ago that lookup finished:
+  // - Less than one minute: find() returns the cached addresses.
+  // - Between one and ten minutes: find() returns the cached addresses, and starts a lookup to refresh them.
+  // - Ten minutes or more: find() starts a new lookup, and the caller must wait for it.
+  //
+  // If a lookup fails, the previous addresses stay in use, however old they are, so that deliveries continue
+  // during an outage of DNS.
   [[nodiscard]] std::optional<Addresses> find(const std::string& host);
 
  private:

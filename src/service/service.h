@@ -73,8 +73,8 @@ class ReplyStream {
   // queue much data must count the queued bytes against this budget.
   virtual void use_budget(std::shared_ptr<ResponseBudget> /*budget*/) {}
   // Queues a response. Returns false if the queue is full, the client is gone or the transport has ended the
-  // stream. The service then calls finish(), unless the client can do without this response, as it can
-  // without a typing notice.
+  // stream. After a false result the service calls finish(), unless the response is allowed to be lost. For
+  // example, a typing notice may be lost.
   [[nodiscard]] virtual bool send(std::string message) = 0;
   // Returns the number of queued responses, so that a producer that is able to pause can apply backpressure.
   [[nodiscard]] virtual std::size_t waiting_messages() { return 0; }

@@ -412,8 +412,8 @@ Decoded<std::vector<PeerPosition>> decode_peer_positions(std::string_view body) 
 
 namespace {
 
-// Appends a record whose body is `head` followed by `rest`. BatchBuilder::finish() fills in the rest of the
-// record's header later: the checksums, the flags, the batch number, and the record's ordinal within the
+// Appends a record whose body is `head` followed by `rest`. BatchBuilder::finish() fills in these fields of
+// the record's header later: the checksums, the flags, the batch number, and the record's ordinal within the
 // batch.
 void append_record(std::string& out, RecordType type, std::uint8_t entry_kind, std::string_view head,
                    std::string_view rest) {

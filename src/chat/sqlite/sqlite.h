@@ -29,8 +29,8 @@ struct StateException {
 [[noreturn]] void throw_damaged(std::string description);
 
 // A StateError that also records whether a sync failed. After a failed sync, written data may be missing from
-// the disk although reads still return it from the page cache. The file must then be reopened, because
-// open_for_writing() writes SQLite's WAL to the disk again and syncs it.
+// the disk although reads still return it from the page cache. To make that data durable, the file must be
+// reopened with open_for_writing(), which writes SQLite's WAL to the disk again and syncs it.
 struct SqliteFailure {
   StateError error;
   bool sync_failed = false;

@@ -1,7 +1,7 @@
 // OutageDetector produces the outages that `parley bench failover` reports. It matches the gaps between
-// acknowledgements with the changes of leader. Changes of leader that are close together in time are reported
-// as a single outage, which includes the gaps around them. A gap without a change of leader is reported only
-// if it is long enough. The detector reads no clock.
+// acknowledgements with the changes of leader. A change of leader and the gaps around it form one outage.
+// Several changes in quick succession also form a single outage. A gap without a change of leader is reported
+// only if it is long enough. The detector reads no clock.
 //
 // Not thread-safe.
 #pragma once

@@ -1,6 +1,6 @@
-// `parley demo` runs five local nodes and two simulated users who exchange messages. Meanwhile the person at
-// the keyboard or a script injects faults. At the end the demo verifies that no message was lost or
-// duplicated.
+// `parley demo` runs five local nodes and two simulated users who exchange messages. Meanwhile either a
+// script or the person at the keyboard injects faults. At the end the demo verifies that no message was lost
+// or duplicated.
 //
 // Data flows in one direction:
 // 1. A key press or a step of the script selects an action, which ActionRunner applies to the LocalCluster.

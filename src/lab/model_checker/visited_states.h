@@ -31,9 +31,9 @@ class VisitedStates {
   // `messages` must outlive this object.
   VisitedStates(const MessageTable& messages, bool use_subsumption);
 
-  // Records a state that was reached from `parent` by `step`, and returns its new id. Returns nullopt if the
-  // state is known already, or if it is subsumed by one of the known states that are kept for this check (see
-  // `lists_` below). For the initial state, `parent` is StateId::none.
+  // Records a state that was reached from `parent` by `step`, and returns its new id. For the initial state,
+  // `parent` is StateId::none. Returns nullopt if the state is known already, or if a known state subsumes
+  // it. Only the known states in `lists_` (see below) are tested for subsumption.
   [[nodiscard]] std::optional<StateId> add(const CanonicalState& state, const Budget& budget, StateId parent,
                                            const Step& step);
 

@@ -69,9 +69,10 @@ struct ApplyProgress {
   std::atomic<std::uint64_t> reusable_bytes{0};
 };
 
-// Replaces this node's state with the received snapshot in `file`. If `position` is set, the log discards its
-// entries and continues at `position` + 1. The snapshot then includes at least the entries up to `position`.
-// If `position` is none, the log keeps its entries (see SnapshotInstaller).
+// Replaces this node's state with the received snapshot in `file`.
+// - If `position` is set, the snapshot includes at least the entries up to `position`. The log discards its
+//   entries and continues at `position` + 1.
+// - If `position` is none, the log keeps its entries (see SnapshotInstaller).
 struct StateSwitch {
   std::string file;
   base::Position position;
@@ -165,7 +166,7 @@ class Applier {
   // - Serves the reads that have become possible.
   // - Commits the SQLite transaction, and runs a checkpoint.
   // - Reopens a failed state, and replays one batch of log entries into that state per call.
-  // - Takes the next step of a copy, a rehash or a purge round.
+  // - Takes the next step of copying the state (see copy_state()), of a rehash or of a purge round.
   void run_pending_work(SteadyTime now);
   // Commits, checkpoints if that is due, and closes the state. Reads that are still waiting fail.
   void stop();

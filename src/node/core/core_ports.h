@@ -38,8 +38,8 @@ class CorePorts : public SnapshotPorts {
   // Called once, when this node's log has lost acknowledged entries and the cluster no longer depends on that
   // log. The node must then restart, and delete its log and state (rule 14).
   virtual void request_wipe_and_rejoin() = 0;
-  // Stores each member's durable position in this node's log (rule 14). That is the position up to which the
-  // member's log is known to be synced. Returns false if the caller must retry later.
+  // Writes the members' durable positions to this node's log (rule 14). A member's durable position says how
+  // far that member's own log is known to be synced. Returns false if the caller must retry later.
   [[nodiscard]] virtual bool record_durable_positions(
       const std::vector<raft::DurablePosition>& positions) = 0;
   virtual void set_peers(std::vector<PeerAddresses> peers) = 0;

@@ -19,8 +19,8 @@ class PurgeTimer {
       : interval_(interval), next_round_(started_at + interval / kFirstDelayDivisor) {}
 
   // Returns true once for each round. A process that has missed several rounds, for example because it was
-  // frozen, gets two rounds in quick succession. Purging the log takes two rounds: the first ends the current
-  // segment, and the second deletes that segment.
+  // frozen, gets two rounds in quick succession. One round would not be enough to purge the log: the first
+  // round ends the log's current segment, and only the second round deletes that segment.
   [[nodiscard]] bool take_due_round(SteadyTime now) {
     if (now < next_round_) {
       return false;

@@ -3,9 +3,9 @@
 // cluster may still be running with the same domain and the same backup location.
 //
 // `parleyd --restore` and `parleyd --recover-alone` both make a new cluster from an existing state. They mark
-// it as a rehearsal by writing the record chat::kRehearsalRecord into that state before the first start,
-// whether or not the state had that record already. No other cluster has that mark. The cluster stays a
-// rehearsal until `parley cluster confirm-restore` is run.
+// the new cluster as a rehearsal by writing the record chat::kRehearsalRecord into that state before the
+// first start. They write the record even if the state has it already. Nothing else marks a cluster as a
+// rehearsal. The cluster stays a rehearsal until `parley cluster confirm-restore` is run.
 //
 // `--recover-alone` creates a rehearsal too, because it cannot verify that the other members are gone: the
 // operator may have copied a data folder for a trial, or the majority may only be cut off. In doubt, a

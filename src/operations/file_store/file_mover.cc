@@ -102,10 +102,11 @@ FileMover::Step FileMover::step() {
   if (view->record.phase == FilePhase::on_nodes) {
     guard_.forget_fork();
   } else if (const auto store = open_(view->record)) {
-    // maintain() makes claims and checks for foreign claims, to detect a fork. Its failure is ignored,
-    // because that must not hold up a move. For example, a full store may reject a claim, but the files must
-    // still be able to move out of that store. Ignoring the failure is safe: the guard retries later, and the
-    // GarbageCollector makes a claim and checks for foreign claims itself before it deletes anything.
+    // maintain() makes claims and checks for foreign claims, to detect a fork. An error from maintain() must
+    // not hold up a move, so the error is ignored. For example, a full store may reject a claim, but the
+    // files must still be able to move out of that store. Ignoring the error is safe: the guard retries
+    // later, and the GarbageCollector makes a claim and checks for foreign claims itself before it deletes
+    // anything.
     std::ignore = guard_.maintain(*store, view->position);
   }
   const MemberReports reports = cluster_.ask_members({});

@@ -9,8 +9,9 @@ namespace parley::operations::public_certificate {
 // Stops using the current ACME account, and marks it for deactivation at the ACME server.
 void retire_account(StepContext& context);
 // Call this before replacing the current certificate. If the current ACME server issued that certificate, the
-// function saves the certificate and its key in State::former. A key from before a CA rotation counts as
-// exposed, and the saved copy then allows the cluster to revoke the certificate.
+// function saves the certificate and its key in State::former. The key may be exposed already, or a later CA
+// rotation may make it an exposed key. In both cases the cluster must revoke the certificate, and needs the
+// saved copy to do so.
 void remember_former_certificate(StepContext& context);
 // Deactivates one exposed account, or revokes one exposed certificate that has been replaced.
 void distrust_former_keys(StepContext& context);

@@ -26,8 +26,8 @@ class SimulatedOperator {
   // Asks the cluster to compare the states of all nodes, and reports a violation if they differ.
   void verify_states();
   // Crashes the node and wipes its disk, or returns false if may_wipe() forbids that. In half of the cases,
-  // chosen at random, the operator later also asks the leader to replace the member. The caller must restart
-  // the node.
+  // chosen at random, the method also schedules a request to the leader to replace the member. That request
+  // is skipped if another voter's log is lost by then. The caller must restart the node.
   bool replace_disk(SimulatedNode& node);
 
   // Returns true if the node's disk can be wiped safely: the other nodes form a majority that has all
