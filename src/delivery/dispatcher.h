@@ -55,7 +55,7 @@ class Dispatcher {
   void on_save_failed();
 
   // Returns the time at which take_due() or positions_to_save() should be called next. The time may be in the
-  // past. Returns nullopt if only a scan or an outcome can cause more work.
+  // past. Returns nullopt if only a scan or the outcome of an attempt (see on_outcome()) can cause more work.
   [[nodiscard]] std::optional<std::int64_t> next_due_steady_ms() const;
   [[nodiscard]] bool has_receivers() const { return !receivers_.empty(); }
   // Returns the figures for the metrics and the doctor. It visits every receiver and every notice, so call it

@@ -1,6 +1,6 @@
-// Checks whether a single server has lost its data, or only its log. Such a server must not start, because it
-// would replace its chat with an empty one. The operator can ask for a new chat with --bootstrap, --reset or
-// --cluster. The check runs on the main thread at startup, and changes no files.
+// Detects a single server that has lost its log, with or without the rest of its data. Such a server must not
+// start, because it would replace its chat with an empty one. The operator can ask for a new chat with
+// --bootstrap, --reset or --cluster. The check runs on the main thread at startup, and changes no files.
 #pragma once
 
 #include <expected>

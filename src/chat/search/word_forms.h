@@ -1,9 +1,9 @@
 // Lists the English plural and verb forms of a word, so that a search for "release" also finds "releases".
 //
 // A search looks for all forms of each word in the query. The index stores words with their endings, and does
-// not reduce them to stems. Finding other forms therefore adds nothing to the cost of a message or to the
-// size of the index, and a change to these rules needs no rebuild of the index. The web app highlights the
-// same forms. This code and the web app's code are both tested against tests/chat/search_forms.tsv.
+// not reduce them to stems. Finding other forms therefore adds nothing to the cost of indexing a message or
+// to the size of the index, and a change to these rules needs no rebuild of the index. The web app highlights
+// the same forms. This code and the web app's code are both tested against tests/chat/search_forms.tsv.
 // Thread-safe.
 #pragma once
 

@@ -56,8 +56,11 @@ Result<bool> History::store_unless_copy(Message& message) {
   const auto content_of = [this](const Message& each) {
     // Do not change how `content` is built. A checksum of `content` may be appended to the message's key
     // below, and a repeated import must produce the same key, even if an earlier release made the first
-    // import. For this reason, if the key names an author, `content` uses that author, even if the message is
-    // attributed to a bot.
+    // import.
+    //
+    // For example, the key of a Mattermost webhook's post names the user who set up the webhook. Earlier
+    // releases treated that user as the author, whereas `each.author` may be a bot. So if the key names an
+    // author, `content` uses the author from the key.
     const std::string author = directory_.message_keys_name_authors()
                                    ? each.key.substr(each.key.find(':') + 1)
                                    : directory_.at(each.author).key;

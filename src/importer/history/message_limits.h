@@ -15,7 +15,8 @@ void note_skipped_file(Message& message, std::string_view file_name, Reason reas
 
 // Drops oversized files and the reactions that Parley cannot store, corrects file names, and splits a message
 // with too much text or too many files into several messages. After a split, only the first message keeps the
-// original's import key, pin and reactions. The report lists the changes under the title `conversation`.
+// original's import key, pin and reactions. `conversation` is the conversation's title, under which the
+// report lists the changes.
 [[nodiscard]] std::vector<Message> fit_to_limits(Message message, std::string_view conversation,
                                                  Report& report);
 

@@ -26,10 +26,10 @@ using WriteCallback = std::move_only_function<void(const chat::CommandResult&)>;
 // call's executor if the verdict is `done`.
 //
 // If this node does not know the session, it looks the session up after a read barrier. If that lookup shows
-// that the session has ended, nothing is proposed. The write may be a retry, which must still get its first
-// result (rule 5), so the node looks for a stored result in the read snapshot that it used for the lookup. If
-// the stored verdict is `done`, `on_success` runs on the thread that did the lookup, and not on the call's
-// executor.
+// that the session has ended, nothing is proposed. However, the call may be a retry of a write that has
+// already been applied, and a retry must get the original result (rule 5). So the node looks for a stored
+// result in the read snapshot that it used for the lookup. If the stored verdict is `done`, `on_success` runs
+// on the thread that did the lookup, and not on the call's executor.
 void write_as_session(const CallBasePtr& call, MakeCommand make_command, WriteCallback on_success);
 
 // Proposes a command that may need admin rights. This function does not check those rights itself:

@@ -52,7 +52,7 @@ class SimulatedNetwork {
   // Makes messages on one link arrive out of order. The link delivers messages in batches.
   // - In `percent` of the batches, the Raft messages are delayed. In half of these cases they arrive twice:
   //   once on time, and once late.
-  // - `percent` of the snapshot requests and pieces are lost, delayed or duplicated.
+  // - The same percentage of the snapshot requests and pieces is lost, delayed or duplicated.
   void delay_and_duplicate(base::NodeId from, base::NodeId to, std::uint64_t percent) {
     quality_[{from, to}].late_percent = percent;
   }
