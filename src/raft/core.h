@@ -210,9 +210,9 @@ class Core {
   // `point` (docs/protocol.md, rule 7).
   void compacted(const CompactionPoint& point);
   // On a leader, returns the index of the oldest snapshot that is currently offered to a peer. Only peers
-  // that have responded within the election timeout are considered. Those peers will need the entries after
-  // that index, so compacting further would force them to fetch one snapshot after another. The caller
-  // decides how long to postpone compaction for them.
+  // that have responded within the election timeout are considered. A peer that installs this snapshot will
+  // then need the entries after that index. Compacting those entries would force the peer to fetch one
+  // snapshot after another. The caller decides how long to postpone compaction for such a peer.
   [[nodiscard]] std::optional<Index> needed_after_snapshot() const;
 
   // Transfers leadership to `target` as soon as it has the whole log (Raft thesis 3.10). The leader rejects
@@ -231,10 +231,12 @@ class Core {
   // that ends this leader's role as a voter, is always sent at once.
   void commit_news_may_wait(bool allowed);
 
-  // Starts a pre-vote without waiting for the election timeout. Does nothing if this node is the leader,
-  // lacks entry 1, or has campaigning disabled (see may_campaign()). The node must also be a voter in its
-  // last committed configuration or in a later one. While is_disk_behind() is true, the pre-vote is
-  // postponed.
+  // Starts a pre-vote without waiting for the election timeout. While is_disk_behind() is true, the pre-vote
+  // is postponed. Does nothing in any of these cases:
+  // - This node is the leader.
+  // - This node lacks entry 1.
+  // - Campaigning is disabled (see may_campaign()).
+  // - This node is a voter neither in its last committed configuration nor in a later one.
   void campaign();
   // Call this when the connection to the leader is known to be dead (docs/protocol.md, rule 10). This
   // follower drops its lease, so it can grant pre-votes to other nodes until it hears from the leader again.

@@ -105,9 +105,9 @@ TEST_F(FileDeletion, UpgradeDeletesUnsentFilesOfAlreadyDeletedOrDisabledAccounts
               ::testing::ElementsAre(::testing::Field(&FileUsage::name, "cy")));
 }
 
-// Each Sweep records at most one event about a deleted file. The search index relies on that event to remove
-// the file's name. Sweeps therefore stay urgent, which means frequent even under load, until all these events
-// are recorded.
+// When a file in a message is deleted, an event must announce the deletion, because the search index relies
+// on that event to remove the file's name. One Sweep records at most one such event. Sweeps therefore stay
+// urgent, which means frequent even under load, until every deletion has been announced.
 TEST_F(FileDeletion, SweepsAreUrgentUntilEveryDeletionIsAnnounced) {
   harness_.apply(RaiseFormat{});
   for (const char* name : {"a", "b", "c"}) {

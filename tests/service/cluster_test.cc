@@ -197,7 +197,7 @@ TEST_F(ServiceCluster, SessionsAreRenewedOnceTheLastNodeIsUpgraded) {
   for (const std::uint32_t id : {1U, 2U}) {
     ASSERT_TRUE(wait_until([&] { return cluster_.node(id).status().newest_common_command_of_seen == 0; }));
     static_cast<void>(inbox(id, anna));
-    // The inbox() call above must not have renewed the session. If it had proposed a renewal, the renewal
+    // Check that the inbox() call above did not renew the session. If it had proposed a renewal, the renewal
     // would precede the following send in the log. So once the send has finished, is_renewed() would see the
     // renewal.
     send(id, anna, "one");

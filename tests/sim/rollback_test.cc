@@ -63,9 +63,12 @@ RollbackRoles restore_follower(SimulatedCluster& cluster) {
 }
 
 // Calls restore_follower() on 20 seeded clusters, and runs `scenario` once the restored node has learned the
-// new term. In some clusters, the new leader saves its record of that node's log length before
-// restore_follower() cuts the power. That leader detects the rollback at once, so the restored node never
-// learns the new term. Such clusters are skipped.
+// new leader's term.
+//
+// Some clusters never reach that point, and are skipped. In those clusters, the new leader had saved its
+// record of the restored node's log length to disk before both nodes lost power. That record reveals the
+// rollback as soon as the two nodes reconnect. The restored node then ignores all Raft messages, so it never
+// learns the new term.
 //
 // `scenario` must crash the new leader. Neither of the two remaining nodes then has the newest committed
 // entries, so they must not elect a leader.

@@ -70,9 +70,9 @@ CommandResult CommandExecutor::apply(const CreateBot& command) {
     return refuse(Verdict::too_many_bots);
   }
   const AccountId bot(position_.value());
-  // A bot has no password, so its password version stays none. A LogIn command succeeds only if it names the
-  // account's password version, and a LogIn that names none is malformed. No LogIn can thus succeed for a
-  // bot.
+  // A bot has no password, so its password version stays zero (none). A LogIn command succeeds only if it
+  // carries the account's password version, and a LogIn with the version zero is malformed. No LogIn can thus
+  // succeed for a bot.
   store_.accounts.insert(
       {.id = bot, .name = command.name, .alive = true, .created_at_unix_ms = wall_unix_ms()}, "");
   store_.bots.put({bot, command.starts_conversations});

@@ -34,8 +34,8 @@ class StateHasher {
   ~StateHasher();
 
   // Starts over from the hash that was stored with the last commit. Call it after opening the state and after
-  // a rollback. If that commit was made by a release that computes no state hash, or another version of it
-  // (kStateHashVersion), the hash is unknown until a rehash completes.
+  // a rollback. The release that made that commit may have computed no state hash, or a hash whose version
+  // differs from kStateHashVersion. The state hash is then unknown until a rehash completes.
   void reset(const StateRow& row, const StoredHash& stored);
   // Returns the state hash, or nullopt if it is unknown. This class keeps a *running sum* of the rows'
   // hashes, which it updates at each change. That sum leaves out the single row of the `state` table. The

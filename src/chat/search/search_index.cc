@@ -620,9 +620,9 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
   // candidates, or at the deadline.
   const auto collect_hits = [&](const FtsQuery& fts_query, std::size_t max_rows) {
     bool has_more = false;
-    // Records that the search has covered all ids from `id` upwards, and returns whether time remains. Only
-    // this function checks the deadline, and it lowers `below` first. So a page that runs out of time has
-    // always made some progress.
+    // Records that the search has covered all ids from `id` upwards, and returns whether time remains. The
+    // search checks the deadline only in this lambda, and only after lowering `below`. So a page that runs
+    // out of time has always made some progress.
     const auto continue_below = [&](MessageId id) {
       below = id;
       has_more = std::chrono::steady_clock::now() >= deadline;

@@ -42,9 +42,9 @@ class InterruptHandler {
   // The first signal requests a stop on this token.
   [[nodiscard]] std::stop_token stop_token() const { return stop_.get_token(); }
   [[nodiscard]] SharedSignal first_signal() const { return first_signal_; }
-  // While enabled, any signal terminates the process at once. Enable it while the program would have nothing
-  // to report after an interruption, such as the outcome of a write. Enabling it also terminates the process
-  // if a signal was received earlier.
+  // While this mode is enabled, any signal terminates the process at once. Use the mode when the program need
+  // not report an outcome, such as the result of a write, before it exits. Enabling the mode also terminates
+  // the process if a signal was received earlier.
   void set_terminate_on_signal(bool enabled);
 
  private:

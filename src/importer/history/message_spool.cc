@@ -23,9 +23,11 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(MessageExtras, quoted_key, earlier_texts, is_
 
 namespace {
 
-// The transaction is never committed, because nothing has to outlive the connection. has_thread_start() runs
-// once for each reply. The columns that it reads come before the column `text`, so that SQLite can read them
-// without loading a long text. The `threads` setting lets SQLite sort on one extra thread.
+// Three details of this SQL need an explanation:
+// - The `threads` setting lets SQLite sort on one extra thread.
+// - BEGIN starts a transaction that is never committed, because no data has to outlive the connection.
+// - The columns that has_thread_start() reads come before the column `text`, so that SQLite can read them
+//   without loading a long text. This matters because has_thread_start() runs once for each reply.
 constexpr const char* kSpoolSchema = R"sql(
 PRAGMA journal_mode = OFF;
 PRAGMA cache_size = -8000;

@@ -1,5 +1,6 @@
 // Recorder collects the events of a simulated run. Until start() is called, it records nothing and costs
-// almost nothing. Bulk runs do not need the events, so they never call start(). Not thread-safe.
+// almost nothing. The simulator calls start() only for a run with Detail::all_events (see simulator.h). Not
+// thread-safe.
 #pragma once
 
 #include <cstddef>

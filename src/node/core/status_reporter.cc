@@ -164,9 +164,10 @@ NodeStatus StatusReporter::make_status(SteadyTime now) const {
                         : raft_status.leader && sources_.peers.links().contains(raft_status.leader->id);
   status.are_disks_full = sources_.disk_quota.majority_level(sources_.log.core()) >= SpaceLevel::critical;
   status.writable = status.writable && !status.are_disks_full;
-  // A joining node replays old configurations. Such a configuration may lack a current member that runs an
-  // older release, and would then yield a command number that this member does not support. So
-  // `newest_common_command` stays 0, which allows no new format, until the configuration lists this node.
+  // `newest_common_command` is the number of the newest kind of command that all members support. A joining
+  // node replays old configurations, which may lack a current member that runs an older release. A number
+  // that is computed without that member could be too high. So `newest_common_command` stays 0, which allows
+  // no new format, until the configuration lists this node.
   if (raft::is_member(raft_status.configuration, self_)) {
     status.newest_common_command =
         sources_.formats.newest_common_command(raft_status.configuration, self_, 0);

@@ -30,10 +30,10 @@ class PeerAdmission {
   // Sets the non-members that are admitted anyway if they have this cluster's id, for example so that the
   // leader can notify them of their removal.
   void set_allowed_non_members(std::set<base::NodeId> ids);
-  // Sets whether this node's configuration may be out of date, as when it has no leader or its leader is not
-  // in that configuration. While that is so, a node with this cluster's id need not be a member to be
-  // admitted. The reason is that an unknown node could be a member that was added in the meantime, and could
-  // even be the current leader.
+  // Sets whether this node's configuration may be out of date, for example because this node knows no leader,
+  // or because the leader is not in that configuration. While the configuration may be out of date, a node
+  // with this cluster's id need not be a member to be admitted. The reason is that an unknown node could be a
+  // member that was added in the meantime, and could even be the current leader.
   void set_configuration_outdated(bool is_outdated);
 
   // The next two methods notify the DuplicateProcessGuard when one of this node's outgoing links goes up or

@@ -2,10 +2,11 @@
 //
 // When this node needs a snapshot, the installer downloads one through its SnapshotReceiver, and installs it
 // in one of two ways:
-// - A snapshot that is ahead of the node's committed entries is installed through Raft, and the log restarts
-//   after it.
-// - Any other snapshot can still replace an unusable state. The log then keeps its entries, and only records
-//   the name of the new state file. The snapshot must not be older than the log's compaction point.
+// - A snapshot that is ahead of the node's committed entries is normally installed through Raft. The log then
+//   begins with the entry that follows the snapshot's position.
+// - A snapshot that is not installed through Raft can still replace an unusable state, provided that the
+//   snapshot is not older than the log's compaction point. The log then keeps its entries, and only records
+//   the name of the new state file.
 //
 // Passive. Used only on the core thread.
 #pragma once

@@ -40,9 +40,9 @@ class SnapshotReceiver {
   // may be full.
   void on_failed(SteadyTime now);
   void tick(SteadyTime now);
-  // Deletes the partly received file, unless its transfer is still making progress. A transfer is abandoned
-  // if its sender fails and this node then catches up from another node's log. The file is then no longer
-  // needed.
+  // Deletes the partly received file, unless its transfer has made progress within kDownloadAbandonedAfter.
+  // Such a file is left over if, for example, the sender fails and this node then catches up from another
+  // node's log.
   void delete_abandoned_download(SteadyTime now);
 
  private:

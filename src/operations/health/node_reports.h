@@ -38,7 +38,7 @@ class NodeReports {
   //
   // A member that is running but has lost its data has no peer connection, so it does not answer. To
   // recognize such members, this method also reads the /metrics and /readyz of each member that does not
-  // answer. It does so only while this node cannot write.
+  // answer. It does so only if `status.writable` is false, for example because the cluster has no leader.
   [[nodiscard]] std::vector<health::NodeObservation> collect(const node::NodeStatus& status) const;
 
  private:

@@ -478,9 +478,9 @@ void FaultyFileSystem::put_sector(std::string& content, std::uint64_t sector, st
   content.replace(at, bytes.size(), bytes);
 }
 
-// Makes a random subset of the unsynced sectors durable, and marks all sectors clean. Leaves `cached`
-// unchanged. After a sync has failed, a read therefore still returns all the data until the next power
-// failure.
+// Simulates what a power failure or a failed sync does to a file: makes a random subset of the unsynced
+// sectors durable, and marks all sectors clean. Does not change `inode.cached`, the content that reads
+// return. After a failed sync, a read therefore still returns all the data until the next power failure.
 void FaultyFileSystem::lose_unsynced(Inode& inode) {
   std::map<std::uint64_t, std::vector<std::string_view>> older;  // By sector, newest version first.
   for (const OldSector& old : std::views::reverse(inode.older)) {

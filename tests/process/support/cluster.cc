@@ -388,7 +388,8 @@ int Cluster::any_follower(int leader) {
 }
 
 // Prints, for each node, whether it is running, the end of its log output and the files in its data folder.
-// Also prints the first sanitizer report in that output, which may come from an earlier process run.
+// Also searches the node's whole log output for sanitizer reports, and prints the first one. That report may
+// come from an earlier process run.
 void Cluster::print_diagnostics() {
   constexpr std::size_t kLines = 30;
   for (const int node : ids()) {
