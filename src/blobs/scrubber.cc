@@ -193,7 +193,8 @@ void Scrubber::process_buckets(Round& round) {
   if (!round.to_fetch.empty() && (round.store_failures >= kMaxStoreFailures || !store_.has_free_space())) {
     round.report.missing += round.to_fetch.size();
     std::ranges::copy(std::exchange(round.to_fetch, {}), std::back_inserter(round.unrepaired));
-    // The round cannot store the missing blobs, so it must not keep the node from reporting ready.
+    // While `is_refilling` is set, the node counts as behind and does not report ready. This round cannot
+    // store the missing blobs, so waiting for the round would not help.
     round.is_refilling = false;
   }
   for (; round.fetching < kMaxRoundFetches && !round.to_fetch.empty(); ++round.fetching) {

@@ -96,7 +96,8 @@ std::optional<std::size_t> MajorityProbe::on_response(Time now) {
     return std::nullopt;
   }
   const v1::GetStatusResponse& node_status = call->response;
-  // Check the age too, because a node that was cut off a moment ago still reports that it is writable.
+  // Also check the age of the node's data, because a node that was cut off a moment ago still reports that it
+  // is writable.
   if (call->status.ok() && node_status.writable() && age_of(node_status.as_of()) < kGracePeriod &&
       node_status.cluster_id() == cluster_id_) {
     return call->server;

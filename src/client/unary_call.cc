@@ -10,7 +10,8 @@
 namespace parley::client {
 namespace {
 
-// Returns the gRPC path of the method Foo, whose request type is named FooRequest.
+// Returns the gRPC path of the method with these request and response types. The method's name is derived
+// from the request type: for example, SendMessageRequest belongs to SendMessage.
 std::string method_path(const google::protobuf::Descriptor& request,
                         const google::protobuf::Descriptor& response) {
   const std::string name = request.name().substr(0, request.name().rfind("Request"));

@@ -34,7 +34,8 @@ struct GatewayOptions {
   std::optional<base::Address> clients;
   base::WebAddress advertise;  // The address that browsers use. An empty host means the same as `listen`.
   std::vector<base::IpNetwork> proxies;  // Proxies whose X-Forwarded-For header is trusted.
-  // The plaintext port that redirects browsers to `advertise` and answers HTTP-01 challenges. Requires TLS.
+  // The plaintext port that redirects browsers to `advertise` and answers HTTP-01 challenges. The gateway
+  // opens this port only if `tls_policy` has a certificate manager.
   std::optional<base::Address> redirect;
   bool is_redirect_optional = false;  // If true, a failure to bind `redirect` only causes a warning.
   GatewayLimits limits;

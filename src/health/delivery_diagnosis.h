@@ -31,7 +31,8 @@ struct DeliveryState {
 
   Keys keys = Keys::absent;
   bool is_rehearsal = false;
-  // No setting gives a contact address for the push services, so pushes carry a placeholder.
+  // True if no setting gives a contact address for the push services. Pushes then carry a placeholder
+  // address.
   bool has_placeholder_contact = false;
   std::size_t subscriptions = 0;
   std::size_t failing_subscriptions = 0;  // Subscriptions with notices waiting after a failed push.
@@ -44,7 +45,8 @@ struct DeliveryState {
   std::int64_t last_expired_unix_s = 0;
 };
 
-// Returns no findings if the cluster has no keys, subscriptions or outgoing hooks.
+// Returns no findings if `state.keys` is `absent` and the cluster has neither subscriptions nor outgoing
+// hooks.
 [[nodiscard]] std::vector<Finding> diagnose_delivery(const DeliveryState& state, std::int64_t now_unix_s);
 
 }  // namespace parley::health

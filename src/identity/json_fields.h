@@ -10,7 +10,8 @@ namespace parley::identity {
 
 using Json = nlohmann::json;
 
-// Returns nothing unless the text is a JSON object. Limits the nesting, because copying a value is recursive.
+// Returns nullopt unless the text is a JSON object. Also rejects deeply nested JSON, because copying a value
+// is recursive and could overflow the stack.
 [[nodiscard]] std::optional<Json> parse_json_object(std::string_view text);
 
 // Returns null if the member is missing, or if `object` is not an object.

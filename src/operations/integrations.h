@@ -70,7 +70,8 @@ class Integrations final : public service::IntegrationsApi {
 
  private:
   [[nodiscard]] DeliveryContext context(ChatAccess& chat, outbound::ConcurrentSender& sender);
-  // Returns this node's findings as a serialized GetHealthResponse. findings() requests them from the leader.
+  // Returns this node's findings as a serialized GetHealthResponse. This is the handler for the direct
+  // request that findings() sends to the leader.
   [[nodiscard]] base::Result<std::string> encode_own_findings();
 
   ClusterAccess& cluster_;

@@ -61,7 +61,8 @@ void trust_system_and_extra_cas(CURL* transfer, std::string extra_cas_pem) {
   }
 }
 
-// Keeps libcurl initialized. libcurl counts these calls, so several clients can coexist.
+// Keeps libcurl initialized while this object exists. Several clients can each have such an object, because
+// libcurl cleans up only when every curl_global_init() has been matched by a curl_global_cleanup().
 struct CurlLibrary {
   CurlLibrary() { curl_global_init(CURL_GLOBAL_DEFAULT); }
   ~CurlLibrary() { curl_global_cleanup(); }
@@ -201,7 +202,8 @@ class ConcurrentClient::Loop {
     waiting_.push_back(std::move(job));
   }
 
-  // Starts the transfers of the jobs whose addresses are known and whose servers are below their limit.
+  // Starts the transfer of each waiting job whose addresses are known. A job keeps waiting if
+  // kMaxConnectingPerServer transfers are already connecting to its server.
   void advance_waiting_jobs() {
     if (waiting_.empty()) {
       return;
@@ -259,7 +261,8 @@ class ConcurrentClient::Loop {
   }
 
   void start_transfer(JobPtr job, LoopClock::time_point now) {
-    // Replacing old connections lets a busy client follow a server to its new address.
+    // Limit the age of a connection. Otherwise a busy client could reuse the same connection forever, even
+    // after the server has moved to a new address.
     constexpr long kMaxConnectionAge_s = 600;
     CURL* const handle =
         job->transfer.emplace(job->request, job->destination, options_.proxy, job->deadline).handle();

@@ -41,7 +41,8 @@ struct Writer {
     }
     std::ignore = queue.step(now);
   }
-  // Runs the newest job first, so that a checkpoint can overtake or follow a direct write.
+  // Runs all queued jobs, newest first. Jobs such as a checkpoint and a direct write (see WriteQueue) can
+  // therefore finish in a different order than the queue started them.
   void run_jobs() {
     for (std::ignore = queue.step(now); !jobs.empty(); std::ignore = queue.step(now)) {
       auto [work, then] = std::move(jobs.back());

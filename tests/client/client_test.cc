@@ -475,7 +475,8 @@ TEST(Client, RejectsResponseFromDifferentCluster) {
   EXPECT_EQ(result.error().reason, "OTHER_CLUSTER");
 }
 
-// Returns a request that serializes to exactly `size_bytes`. It has a request id, so the client adds nothing.
+// Returns a request that serializes to exactly `size_bytes`. The request already has a request id, because
+// the client would otherwise add one and so change the size.
 v1::SendMessageRequest request_of_size(std::size_t size_bytes) {
   v1::SendMessageRequest request = hello_request();
   request.set_request_id("01890a5d-ac96-774b-bcce-b302099a8057");

@@ -194,7 +194,8 @@ class DeliverySimulation {
     const auto kind = account.value() <= kPeople ? chat::ReceiverKind::push : chat::ReceiverKind::hook;
     const bool shares_origin = crowd_size_ == 0 && pick(2) == 0;
     choose_behavior(receivers_[chat_.add_receiver(kind, account, shares_origin ? "shared" : "")]);
-    // The leader should often learn of a receiver and of its first messages in the same scan.
+    // In half of the cases, send a message at once. This tests a leader that learns of a receiver and of the
+    // receiver's first messages in the same scan.
     if (pick(2) == 0) {
       send_message();
     }
@@ -209,7 +210,8 @@ class DeliverySimulation {
     if (receivers_.size() == crowd_size_) {
       return;
     }
-    // Choose a receiver outside the hanging crowd, whose subscriptions have the lowest ids.
+    // Choose a receiver outside the hanging crowd. The crowd's subscriptions have the lowest ids, so skip the
+    // first `crowd_size_` receivers.
     auto chosen = receivers_.begin();
     std::advance(chosen, crowd_size_ + pick(receivers_.size() - crowd_size_));
     if (choice < 69) {
@@ -551,7 +553,7 @@ class DeliverySimulation {
   PlantedBug bug_;
   std::size_t crowd_size_;
   bool has_failovers_ = false;
-  // Whether the limits on queues and attempts are so high that only a crowd can reach them.
+  // Whether the limits on queues and attempts are so high that only a crowd (see add_crowd()) can reach them.
   bool is_roomy_ = false;
   Limits limits_;
   chat::ScanLimits scan_limits_;

@@ -15,7 +15,7 @@ void fuzz_hook_url(std::string_view bytes);
 void fuzz_plain_text(std::string_view bytes);
 // Treats the first line of `bytes` as the name of a slash command, and the rest as a message.
 void fuzz_slash_command(std::string_view bytes);
-// Treats `bytes` as the name of the time zone of a push subscription or of quiet hours.
+// Treats `bytes` as a time zone name. Push subscriptions and quiet hours contain such names.
 void fuzz_time_zone(std::string_view bytes);
 
 }  // namespace parley

@@ -33,7 +33,8 @@ class HookUrl : public GatewayFixture {
     path = "/hooks/" + hook.secret();
   }
 
-  // Calls the method that the response's type names, with a request in protobuf's text format.
+  // Calls the API method that returns `Response`, such as CreateRoom for CreateRoomResponse. `text` is the
+  // request in protobuf's text format.
   template <class Response>
   Response as_admin(const std::string& text) {
     const std::string& type = Response::descriptor()->name();

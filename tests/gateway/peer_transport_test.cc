@@ -267,7 +267,8 @@ class Relay {
     target_ = target;
     is_breaking_ = true;
   }
-  // While responses are held, the target's bytes wait in the socket. Call this before a connection opens.
+  // Stops forwarding the bytes that the target sends, until release_responses() is called. Those bytes wait
+  // in the socket. Call this before a connection opens.
   void hold_responses() { holds_responses_ = true; }
   void release_responses() { holds_responses_ = false; }
 

@@ -76,7 +76,8 @@ class ScriptedServer {
     BIO_write(stream_.get(), response.data(), static_cast<int>(response.size()));
     return request;
   }
-  // Leaves the current connection open without a response, so that accept() does not close it.
+  // Keeps the current connection open without a response. Otherwise the next accept() would close the
+  // connection.
   void let_hang() { hanging_.push_back({std::move(connection_), std::move(stream_)}); }
 
  private:

@@ -88,7 +88,7 @@ TEST(SafetySuite, J01_MismatchedClusterListsAreRefused) {
     return cluster.log(node).contains(text);
   };
   for (const int node : {1, 2}) {
-    // The node that accepts the connection refuses it, and the connecting node receives the reason.
+    // The listening node refuses the connection, and the connecting node receives the reason.
     const std::string refused = fmt::format(
         "the --cluster lists differ: node 3 has \"{}\", node {} has \"{}\"", other_list, node, list);
     EXPECT_TRUE(wait_until([&] { return log_contains(node, "node 3 refused the connection: " + refused); }))

@@ -174,7 +174,8 @@ std::string escape_json(std::string_view json) {
 }
 
 bool is_utf8(std::string_view text) {
-  // Most text is ASCII. The compiler vectorizes this check, because its loop has no early exit.
+  // Most text is ASCII, so check for pure ASCII first. The compiler vectorizes this first loop, because the
+  // loop has no early exit.
   std::uint8_t all_bits = 0;
   for (const char c : text) {
     all_bits |= static_cast<std::uint8_t>(c);

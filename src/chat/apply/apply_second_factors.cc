@@ -12,7 +12,8 @@ std::expected<AccountId, Verdict> CommandExecutor::account_to_enroll(const AddSe
     }
     return command.principal->account;
   }
-  // A ticket proves only the password, so it may add only the account's first factor.
+  // A login ticket proves only that the caller knows the password. The ticket may therefore be used to add a
+  // second factor only if the account has no second factor yet.
   const auto ticket = store_.factors.find_ticket(*command.ticket, now_ms());
   if (!ticket || !ticket->approver.is_none() || !store_.factors.of_account(ticket->account).empty()) {
     return std::unexpected(Verdict::login_expired);
@@ -32,7 +33,8 @@ CommandResult CommandExecutor::apply(const AddSecondFactor& command) {
   if (account.password_version.is_none()) {
     return refuse(Verdict::no_password);
   }
-  // Authenticator apps all have an empty credential id, so a new app replaces the old one.
+  // A new factor replaces the stored factor that has the same credential id. All authenticator apps have an
+  // empty credential id, so a new app replaces the old app.
   const std::vector<StoredFactor> factors = store_.factors.of_account(*id);
   const auto replaced = std::ranges::find(factors, command.factor.credential_id,
                                           [](const StoredFactor& row) { return row.factor.credential_id; });

@@ -36,7 +36,8 @@ std::optional<std::string_view> command_arguments(std::string_view body, std::st
   }
   const std::string_view rest = body.substr(1 + name.size());
   const std::string_view arguments = base::trimmed(rest);
-  // If no white space follows the name, the body names a longer command, such as "/deployment" for "deploy".
+  // If more text follows the name without white space in between, the body is for a different command. For
+  // example, "/deployment" does not call the command "deploy".
   if (!arguments.empty() && rest.starts_with(arguments)) {
     return std::nullopt;
   }

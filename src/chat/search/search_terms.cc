@@ -64,7 +64,8 @@ std::string pair_expression(std::string_view first, std::string_view second) {
 
 std::string fts_string(std::string_view word) { return '"' + std::string(word) + '"'; }
 
-// Appends `operand` to `expression`, with `fts_operator` (AND or OR) between them unless the former is empty.
+// Appends `operand` to `expression`. Unless `expression` is empty, puts `fts_operator` (AND or OR) between
+// them.
 void append_operand(std::string& expression, std::string_view fts_operator, std::string_view operand) {
   if (!expression.empty()) {
     expression.append(" ").append(fts_operator).append(" ");

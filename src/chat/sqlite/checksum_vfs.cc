@@ -70,7 +70,8 @@ struct DatabaseChecksums {
   std::atomic<bool> is_checked = false;
   std::atomic<bool> clears_pages = false;
   std::atomic<bool> is_damaged = false;
-  // The checksum file holds discarded checksums, because the attempt to empty it has failed.
+  // True if an attempt to empty the checksum file has failed, so that the file may still hold checksums that
+  // were discarded.
   std::atomic<bool> must_empty_file = false;
   // The first region of SQLite's shared-memory WAL index. It stays mapped while any connection is open.
   std::atomic<void volatile*> wal_index = nullptr;
@@ -255,7 +256,8 @@ struct ChecksumVfs::State::Callbacks {
     if (open.kind == Kind::wal && open.database->is_committing) {
       return open.wal_buffer.write(*real(file), at, bytes);
     }
-    // If a failed commit has left frames in the buffer, they must not reach the file after this write.
+    // A failed commit may have left frames in the buffer. Flush them first, so that the writes reach the file
+    // in their original order.
     if (const int code = open.wal_buffer.flush(*real(file)); code != SQLITE_OK) {
       return code;
     }

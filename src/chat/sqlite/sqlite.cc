@@ -17,7 +17,8 @@
 namespace parley::chat {
 namespace {
 
-// A reader has to wait for a lock only while another connection is opening the file.
+// How long a connection waits for a lock. A short time is enough, because a reader has to wait only while
+// another connection is opening the file.
 constexpr int kBusyTimeout_ms = 1'000;
 // No connection is used by two threads at once, and SQLite's mutexes would add 4% to the cost of a send.
 constexpr int kNoMutex = SQLITE_OPEN_NOMUTEX;

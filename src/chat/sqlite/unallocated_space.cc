@@ -8,7 +8,9 @@ constexpr std::size_t kCellCountOffset = 3;
 constexpr std::size_t kCellsBeginOffset = 5;
 constexpr std::size_t kCellPointerBytes = 2;
 
-// Returns nullopt for other kinds of page, and for the database's first page, which holds only the schema.
+// Returns the header size of a B-tree page. `page_type` is the page's first byte. Returns nullopt if the page
+// is not a B-tree page. Also returns nullopt for the database's first page, which begins with the file header
+// and holds only the schema.
 std::optional<std::size_t> btree_header_bytes(char page_type) {
   switch (page_type) {
     case 2:  // An interior page of an index.
@@ -26,7 +28,8 @@ std::size_t read_page_field(std::string_view page, std::size_t at) {
   return std::size_t{static_cast<unsigned char>(page[at])} << 8U | static_cast<unsigned char>(page[at + 1]);
 }
 
-// Compares the bytes with themselves, shifted by one, because memcmp() is much faster than a loop.
+// All bytes are zero if the first byte is zero and each byte equals the next one. starts_with() checks the
+// second condition with memcmp(), which is much faster than a loop.
 bool has_only_zeros(std::string_view bytes) {
   return bytes.empty() || (bytes.front() == '\0' && bytes.starts_with(bytes.substr(1)));
 }

@@ -46,7 +46,8 @@ class RoomTable {
   // key. Groups take precedence, so that nobody can divert a group's messages by creating a room with the
   // same name.
   [[nodiscard]] RoomId find_by_key_for(const std::string& key, AccountId account);
-  // Returns, in id order, the open rooms and the private rooms of which `account` is a member.
+  // Returns, in id order, the rooms that `account` can see: every open room, and each private room of which
+  // the account is a member.
   [[nodiscard]] std::vector<RoomId> visible_to(AccountId account, RoomId after, std::size_t limit);
   // Inserts the room and, for a group, its list of accounts.
   void insert(const Room& room, const std::string& key);
@@ -86,7 +87,8 @@ class RoomTable {
 
   [[nodiscard]] std::vector<RoomId> default_rooms();
   void set_default(RoomId room, bool is_default);
-  // Returns the group of exactly these accounts, which must be in id order, or none.
+  // Returns the group of exactly these accounts, or none if there is no such group. `accounts` must be in id
+  // order.
   [[nodiscard]] RoomId find_group(const std::vector<AccountId>& accounts);
   // Keeps the room's current key (its normalized name) as a former name, unless it equals `new_key`. A room
   // keeps only its newest kMaxFormerNames former names. Call this before update().

@@ -55,7 +55,8 @@ void set_mentions(MessageDetails& details, const StoredMentions& mentions);
 // only its id.
 [[nodiscard]] Quote quote_of(Store& store, MessageId id);
 [[nodiscard]] Quote quote_of(Store& store, const MessageRow& row);
-// Like quote_of(), but also sets `hidden_from`, so that all recipients of an event can share the quote.
+// Like quote_of(), but for an event, whose recipients all share one quote. Also sets `hidden_from`, which
+// lists the accounts that must not be shown the quoted text.
 [[nodiscard]] Quote shared_quote_of(Store& store, const MessageRow& row);
 [[nodiscard]] Profile profile_of(Store& store, AccountId account);
 

@@ -49,7 +49,8 @@ class Socket {
   // Makes write() accept no more data while the kernel holds this many unsent bytes (TCP_NOTSENT_LOWAT).
   void limit_unsent_bytes(int size_bytes);
 
-  // These call `callback` once, when the socket is readable or writable. close() cancels the wait.
+  // Each of these methods invokes `callback` once, when the socket is readable or writable, respectively.
+  // close() cancels the wait.
   void when_readable(std::function<void()> callback);
   void when_writable(std::function<void()> callback);
 

@@ -186,7 +186,9 @@ class RecordReader {
     for (std::size_t index = 0; done && index < paths.size(); ++index) {
       done = read_file(std::string(paths[index]), empty_file);
     }
-    // The unvisited records precede the place of any error in `done`, so an error in them is reported first.
+    // The last piece that was parsed has not been visited yet. If reading failed, the records of that piece
+    // come earlier in the input than the failure. An error from visiting them therefore takes precedence over
+    // the error in `done`.
     const Status visited = visit_all(unvisited_);
     return visited ? done : visited;
   }

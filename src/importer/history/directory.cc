@@ -79,7 +79,7 @@ PersonId Directory::find_or_add_person(const std::string& key) {
 
 ConversationId Directory::add_room(Conversation room, std::string_view team) {
   if (const ConversationId known = find_conversation(room.key); !known.is_none()) {
-    // An export that was merged from several can list a room as both public and private.
+    // If several exports were merged into one, the result can list a room as both public and private.
     if (room.kind == ConversationKind::private_room) {
       make_private(known);
     }

@@ -1,4 +1,4 @@
-// Brings a message from another chat within Parley's limits, and records each change in the report.
+// Adjusts an imported message so that it fits Parley's limits, and records each change in the report.
 #pragma once
 
 #include <string_view>

@@ -34,7 +34,8 @@ class BatchSender {
 
   [[nodiscard]] Status await_first_attempt(Batch& batch);
   [[nodiscard]] Status retry_until_stored(Batch& batch);
-  // Counts and removes the commands before the first refused one, and returns their number.
+  // Removes the commands that succeeded from the front of `batch`, and stops at the first refused command.
+  // Adds the removed commands to the totals in `context_.counts`. Returns how many commands were removed.
   std::size_t remove_stored(Batch& batch, const std::vector<chat::CommandResult>& results);
 
   const WriterContext& context_;

@@ -39,7 +39,8 @@ enum class FilePhase : std::uint8_t {
 [[nodiscard]] constexpr bool uploads_to_store(FilePhase phase) {
   return phase == FilePhase::copying_out || relies_on_store(phase);
 }
-// Whether an upload must reach a majority of the voters. If not, the nodes also delete their copies.
+// Whether an upload must reach a majority of the voters in this phase. In the phases for which the result is
+// false, the nodes also delete their copies of the chunks.
 [[nodiscard]] constexpr bool uploads_to_nodes(FilePhase phase) {
   return phase != FilePhase::freeing && phase != FilePhase::in_store;
 }
@@ -51,7 +52,8 @@ struct FileStorageRecord {
   // may still be running, so their folders are only read. The list is cleared once this cluster has its own
   // copy of every chunk.
   std::vector<std::string> inherited_folders;
-  // While chunks are being copied to or from a store, all chunks up to this hash have been copied.
+  // The progress of copying chunks to or from a store. Chunks are copied in ascending order of their hashes,
+  // and all chunks up to this hash have been copied.
   base::BlobHash copied_through;
   std::uint64_t moves_back = 0;  // How often the phase `copying_back` has begun.
   // Each object's name contains a log position. If that position is at or below `deletion_fence`, a delayed
@@ -76,7 +78,8 @@ struct FileStorageView {
   base::Position position;  // The position of the read snapshot.
 };
 
-// The chunks whose hashes fall in a range of buckets, and the record from the same read of the state.
+// The chunks whose hashes fall in a range of buckets, together with the file storage record. Both come from
+// the same read snapshot.
 struct ChunkRange {
   FileStorageView view;
   unsigned first_bucket = 0;

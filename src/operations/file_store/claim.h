@@ -13,8 +13,9 @@
 
 namespace parley::operations {
 
-// The name of the cluster record that lists the claims, and of the claims' folder in the cluster's folder.
+// The name of the cluster record that lists the claims.
 inline constexpr std::string_view kClaimsRecordName = "file_store_claims";
+// The name of the subfolder that holds the claims, inside the cluster's folder in the file store.
 inline constexpr std::string_view kClaimsFolder = "parley-claims";
 
 struct Claim {

@@ -62,7 +62,8 @@ base::Result<bool> GarbageCollector::delete_unused_objects(const node::FileStora
   if (!range) {
     return std::unexpected(range.error());
   }
-  // A backup that began before the read may still need the chunks of files that have since been deleted.
+  // A backup that began before read_range() may include files that were deleted after the backup began.
+  // `range` does not list the chunks of those files, but the backup may still need them.
   if (range->view.version != view.version || may_be_making_backup()) {
     return false;
   }

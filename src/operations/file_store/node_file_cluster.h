@@ -12,7 +12,8 @@ namespace parley::operations {
 
 class NodeFileCluster final : public FileCluster {
  public:
-  // `nodes` accesses the blobs on the nodes' own disks. `stop` ends the calls that wait for `nodes`.
+  // The parameter `nodes` gives access to the blobs on the nodes' own disks. Some methods wait for the result
+  // of such an access. A stop request on `stop` ends that wait.
   NodeFileCluster(NodeClusterAccess& cluster, node::BlobAccess& nodes, std::stop_token stop)
       : cluster_(cluster), nodes_(nodes), stop_(std::move(stop)) {}
 

@@ -180,7 +180,8 @@ void AttemptRunner::send_push(Running& running) {
     finish(running, delivery::Outcome::failed, kOutdatedSubscription);
     return;
   }
-  // The push service may keep the push for an offline device until the message is too old to be delivered.
+  // The time to live says how long the push service may keep the push for an offline device. Set it to the
+  // time that remains until the message is too old to be delivered.
   const std::int64_t now_unix_ms = context_.chat.now().unix_ms;
   const std::int64_t age_ms = std::max<std::int64_t>(now_unix_ms - running.newest_unix_ms, 0);
   const std::chrono::seconds time_to_live((delivery::Limits().lifetime_ms - age_ms) / 1'000);

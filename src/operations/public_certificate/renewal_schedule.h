@@ -31,7 +31,8 @@ enum class Step : std::uint8_t {
 };
 [[nodiscard]] Step due_step(const State& state, const Situation& situation);
 
-// Returns when the certificate must be replaced, which is 0 if there is none or it must be replaced at once.
+// Returns the time at which the certificate must be replaced. Returns 0 if there is no certificate, or if the
+// certificate must be replaced at once.
 [[nodiscard]] std::int64_t renewal_time(const State& state, const Situation& situation);
 // Returns the earliest time for the next order, or for the next request of the order in progress.
 [[nodiscard]] std::int64_t next_attempt_time(const State& state, const Situation& situation);

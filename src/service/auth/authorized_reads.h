@@ -29,7 +29,8 @@ void read_with_session(Service::State& service, const chat::SessionHash& session
 using Query = std::move_only_function<void(chat::Reader& reader, const node::AsOf& as_of)>;
 // Runs `query` without requiring a token. If `stale` is true, reads the local state without a read barrier.
 void read_unauthenticated(const CallBasePtr& call, bool stale, Query query);
-// Runs `query` linearizably if the caller is the operator, or is an admin in that same read snapshot.
+// Runs `query` linearizably if the caller is the operator or an admin. The check that the caller is an admin
+// uses the same read snapshot as `query`.
 void read_as_admin(const CallBasePtr& call, Query query);
 using ViewerQuery =
     std::move_only_function<void(chat::Reader& reader, chat::AccountId viewer, const node::AsOf& as_of)>;

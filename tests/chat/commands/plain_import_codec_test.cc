@@ -1,4 +1,5 @@
-// Tests that the codec for plain imports agrees with the code that protobuf generates.
+// Tests that the codec for plain imports agrees with the code that protobuf generates. A plain import is an
+// ImportMessage command that has only text and no `details`.
 #include "chat/commands/plain_import_codec.h"
 
 #include <gtest/gtest.h>

@@ -13,7 +13,8 @@ namespace {
 // The tests in this file rely on the fact that, in a new ScriptedCluster, both clients send their next
 // request to server 2.
 
-// Passes a request that sends Alice's `text` directly to the server, without a client or a network delay.
+// Builds a request to send `text` as Alice. Delivers the request directly to `server`, without a client or a
+// network delay.
 void send_at(ScriptedCluster& cluster, NodeNumber server, std::string text) {
   SendMessage send = message_from(kAlice, std::move(text));
   send.account.password = hash_password(send.account);

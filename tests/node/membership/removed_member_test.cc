@@ -61,7 +61,9 @@ TEST_F(RemovedMemberTest, AddDialsTheGivenAddressAndNotThatOfTheRemovedNode) {
   EXPECT_EQ(manager_->non_members_to_dial().at(base::NodeId(3)), "127.0.0.1:2");
 }
 
-// Unlike the entry that removes the node, the list of removed members survives the compaction of the log.
+// A configuration has a list of removed members. Unlike the entry that removes a node, this list survives the
+// compaction of the log. Release 0.1.1 cannot read the list, so the leader may use the list once the state
+// format proves that no member runs that release.
 TEST_F(RemovedMemberTest, RemovalIsListedIfTheStateFormatRulesOutTheOldestRelease) {
   manager_->set_state_format(chat::StateFormat::teams);
   remove(3);

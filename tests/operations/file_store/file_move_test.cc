@@ -417,7 +417,8 @@ class History : public FileWorkload {
   History(std::uint64_t seed, const History& original)
       : FileWorkload(seed, original), first_file(original.first_file) {}
 
-  // Long enough for the leader to check the claims, and to finish a sweep that is due.
+  // A time in seconds that is long enough for the leader to check the claims, and to finish a sweep that is
+  // due.
   static constexpr int kShortly = 120;
 
   void run_for(int seconds) {

@@ -43,7 +43,8 @@ struct FollowerRow {
   AccountId account;
   RoomId room;
   Position joined_at;  // The position at which the account joined the room. See MembershipKey.
-  // False if the account has unfollowed. The row remains, so that a mention does not make it follow again.
+  // False if the account has unfollowed the thread. The row is kept, so that a later mention does not make
+  // the account follow the thread again.
   bool is_following = false;
   bool is_unread = false;  // Whether the account has an unread activity item for the thread.
   MessageId read_up_to;
@@ -74,7 +75,8 @@ class ThreadTable {
   // erased. Returns the number of rows that were erased.
   std::size_t erase_message(MessageId message);
 
-  // Removes a reply from its thread. Call summarize_after_erasure() after the last such call of a command.
+  // Removes a reply from its thread. After a command has removed all the replies that it erases, it must call
+  // summarize_after_erasure().
   void erase_reply(MessageId thread, MessageId reply);
   // Updates the thread's reply count, last reply and participants after `erased_count` replies were erased.
   void summarize_after_erasure(MessageId thread, std::uint32_t erased_count);
