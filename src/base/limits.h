@@ -55,7 +55,8 @@ inline constexpr std::size_t kMaxUnreadCounted = 1'000;  // Unread and mention c
 // Files
 inline constexpr std::uint64_t kChunkBytes = 262'144;
 inline constexpr std::uint64_t kMaxFileBytes = 1ULL << 30U;  // An admin cannot set a higher limit than this.
-// For the storage limits, a smaller file counts as this size, which is what it occupies on disk.
+// The storage limits count every file as at least this size, because even a tiny file occupies this much
+// space on disk.
 inline constexpr std::uint64_t kMinChargedBytes = 4'096;
 inline constexpr std::size_t kMaxFileNameBytes = 255;  // Also limits the file's media type.
 inline constexpr std::size_t kMaxFilesPerMessage = 10;
@@ -77,7 +78,8 @@ inline constexpr std::size_t kMaxPageBytes = 1'048'576;
 inline constexpr std::size_t kMaxRequestBytes = 1'048'576;
 inline constexpr std::int64_t kDefaultDeadline_ms = 10'000;
 inline constexpr std::int64_t kMaxDeadline_ms = 60'000;
-// A node that has had no leader for this long fails writes and linearizable reads at once with UNAVAILABLE.
+// Once a node has had no leader for this long, it no longer waits for one: each write or linearizable read
+// fails immediately with UNAVAILABLE.
 inline constexpr std::int64_t kNoLeaderTimeout_ms = 2'000;
 
 // Stored results of writes, which are kept to answer retries

@@ -83,7 +83,8 @@ class BlobService {
   void on_put_request(base::NodeId from, CorrelationId correlation_id, const Blob& blob);
   void survey_peers_for_catch_up();
   void on_report(base::NodeId from, CorrelationId correlation_id, Survey& survey, const ScrubReport& report);
-  // Repeats the survey's request where necessary. Returns true if the survey has ended and `done` was called.
+  // Periodically repeats the survey's request to the members whose report is missing or unfinished. Returns
+  // true if the survey has ended, in which case `survey.done` has been called.
   [[nodiscard]] bool advance_survey(CorrelationId correlation_id, Survey& survey);
 
   Environment& env_;

@@ -70,7 +70,8 @@ std::optional<chat::ReceiverId> AttemptScheduler::next() const {
     if (!has_space_for(responsiveness)) {
       continue;
     }
-    // This search is short, because it skips only groups that are using their whole share of attempts.
+    // This search is short. It skips only groups that are using their whole share of attempts, and the limit
+    // on attempts in flight allows only a small number of such groups at a time.
     const auto found = std::ranges::find_if(
         firsts, [&](const auto& first) { return has_space_in_group(responsiveness, first.second); });
     if (found != firsts.end() && (!best || found->first < *best)) {

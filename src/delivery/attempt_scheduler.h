@@ -31,7 +31,8 @@ enum class Responsiveness : std::uint8_t {
   hanging,     // The last attempt failed slowly, usually by timing out.
 };
 
-// Receivers that are likely to hang together, because they share a server and have behaved alike so far.
+// A set of receivers that share a server and have behaved alike so far. If one of them hangs, the others are
+// likely to hang too.
 struct ReceiverGroup {
   Responsiveness responsiveness{};
   std::string origin;

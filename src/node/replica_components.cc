@@ -125,7 +125,8 @@ void ReplicaComponents::shut_down(ShutdownMode mode) {
   space_monitor_.stop();
   call_server_.stop();
   apply_thread_.stop(mode);
-  // The watch hub submits reads, so it stops first. The readers then finish the remaining reads.
+  // The watch hub submits reads to the readers, so the hub stops before the readers do. The readers then
+  // finish the remaining reads.
   hub_.stop();
   readers_.stop();
 }

@@ -127,7 +127,8 @@ void FileStorage::put(blobs::Blob blob, node::Deadline deadline, blobs::PutDone 
     }
     StoreConnection& connection = configured_->connection;
     const auto needs_nodes = upload_to_store(cluster_, connection.opener(deadline), blob);
-    // A client chooses its deadline, so a missed deadline does not show that the store has a problem.
+    // A client chooses its own deadline, and may allow too little time. A missed deadline therefore does not
+    // show that the store has a problem.
     const bool had_time_left = std::chrono::steady_clock::now() + std::chrono::seconds(2) < deadline;
     if (needs_nodes || (needs_nodes.error().reason == kStoreUnavailable && had_time_left)) {
       connection.set_upload_problem(needs_nodes ? "" : needs_nodes.error().message);

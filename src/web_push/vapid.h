@@ -36,7 +36,9 @@ class VapidKey {
 // up to 6 hours.
 inline constexpr std::int64_t kTokenLifetime_s = 12 * 3'600;
 inline constexpr std::int64_t kTokenRenewal_s = 6 * 3'600;
-// Users choose the origins, so the cache needs a limit. Browsers use only a few push services.
+// VapidSigner caches one token for each origin of a push service. The origins come from the subscriptions
+// that users submit, so the cache needs a limit. This limit is ample, because browsers use only a few push
+// services.
 inline constexpr std::size_t kMaxCachedTokens = 256;
 
 // Signs tokens, and reuses each for pushes to the same push service for up to kTokenRenewal_s. Thread-safe.

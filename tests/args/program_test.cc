@@ -1,4 +1,5 @@
-// Tests a small program without subcommands: lists, the rules between options, the help and the exit codes.
+// Tests a small program without subcommands. The tests cover options that take a list of values, the rules
+// between options, the help and the exit codes.
 #include "args/program.h"
 
 #include <gmock/gmock.h>

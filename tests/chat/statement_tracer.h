@@ -10,7 +10,8 @@
 
 namespace parley::chat::testing {
 
-// Traces every connection that is opened during its lifetime, but records only between start() and stop().
+// The tracer attaches to every SQLite connection that is opened while the tracer exists. It records
+// statements only between start() and stop().
 class StatementTracer {
  public:
   StatementTracer() { install(this); }

@@ -5,7 +5,8 @@
 namespace parley::delivery::testing {
 namespace {
 
-// Adds a notice for the subscriptions of `account`, or extends the account's notice with the same subject.
+// Adds `notice` for the subscriptions of `account`. If the account already has a notice about the same
+// subject, merges `notice` into that earlier notice instead.
 void add_push_notice(std::vector<chat::AddressedNotice>& notices, chat::AccountId account,
                      const chat::Notice& notice) {
   const auto earlier = std::ranges::find_if(notices, [&](const chat::AddressedNotice& addressed) {

@@ -102,7 +102,8 @@ TEST_F(ParleyFormat, IncompleteOrNewerExportIsRefused) {
   EXPECT_THAT(
       error_with("people.jsonl", R"({"id": "2", "status": "active", "picture": {"path": "files/8"}})"),
       HasSubstr("files/8 is missing"));
-  // An unknown value must not turn into a default, which could open a private room or a closed account.
+  // The reader must not replace an unknown value with a default. A default could make a private room public,
+  // or make a locked account usable.
   EXPECT_THAT(error_with("conversations.jsonl", R"({"id": "3", "kind": "secret"})"),
               HasSubstr(R"("kind" must be)"));
   EXPECT_THAT(error_with("people.jsonl", R"({"id": "2", "status": "locked"})"),

@@ -284,7 +284,8 @@ TEST(CaRotationTest, StartAfterARemovalReplacesTheKeyEvenIfAnEarlierRotationIsJu
   EXPECT_NE(base::to_hex(cluster.record().new_ca), first_ca) << "the removed node has the first key";
 }
 
-// As in the test above, but the cluster stores the leader's decision while start() is running.
+// As in the test above, the leader has decided to finish an earlier rotation. Here the cluster stores that
+// decision while start() is running.
 TEST(CaRotationTest, StartBeginsANewRotationIfTheEarlierOneFinishesDuringTheCall) {
   RotatingCluster cluster;
   const std::string first_ca = cluster.tasks[1]->start()->fingerprint_hex;

@@ -1,4 +1,5 @@
-// Tests the delivery task and test pushes on an in-memory cluster, with a scripted chat and a virtual clock.
+// Tests the delivery task and the sending of a test push. The tests use an in-memory cluster, a scripted chat
+// and a virtual clock.
 #include "operations/integrations/delivery_task.h"
 
 #include <gmock/gmock.h>

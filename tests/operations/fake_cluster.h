@@ -80,7 +80,8 @@ class FakeCluster {
   // These methods bypass the nodes and their faults.
   [[nodiscard]] Record record(std::string_view name) const;
   void put(const std::string& name, std::string value);
-  // Returns all writes by nodes that took effect, oldest first. Tests inspect them in place of the log.
+  // Returns the nodes' writes, oldest first, except for writes that did not take effect. FakeCluster has no
+  // log, so tests inspect this list instead.
   [[nodiscard]] std::vector<Record> writes() const;
 
  private:

@@ -46,7 +46,8 @@ TEST_F(DataFolder, ResetDeletesTheNodesFiles) {
   EXPECT_TRUE(fs::is_empty(path_));
 }
 
-// Such files appear if the folder is the root of a volume, or has been opened in a file manager.
+// A data folder can contain files that the file system or a desktop created, for example if the folder is the
+// root of a volume, or has been opened in a file manager.
 TEST_F(DataFolder, ResetKeepsFilesOfFileSystemsAndDesktops) {
   create_file("state.db");
   create_file(kSegment);

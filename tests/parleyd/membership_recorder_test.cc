@@ -21,7 +21,9 @@ node::NodeStatus status_with_members(std::uint32_t size) {
   return status;
 }
 
-// If the record listed this machine alone, another loss of its data could make it start a second chat.
+// While a wiped node replays the log, it can see an old member list that contains only itself. Suppose that
+// the node wrote this list to its membership record, and then lost its data again. The node could then
+// bootstrap a new cluster, and so start a second chat.
 TEST(MembershipRecorder, IgnoresFormerMemberListsWhileAWipedNodeReplaysTheLog) {
   const test::TestFolder folder;
   Options options;

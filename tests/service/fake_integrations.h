@@ -32,7 +32,8 @@ class FakeIntegrations : public service::IntegrationsApi {
     reply(use_keys(signing_secret_of(salt)));
   }
 
-  // Reports a failure with the endpoint in `problem`, so that a test can see which subscription was chosen.
+  // Always reports a failure. It puts the subscription's endpoint into the field `problem`, so that a test
+  // can see which subscription was chosen.
   void send_test_push(chat::PushSubscription subscription, node::Deadline /*deadline*/,
                       Reply<service::DeliveryAttempt> reply) override {
     reply(service::DeliveryAttempt{.http_status = 403, .problem = std::move(subscription.target.endpoint)});

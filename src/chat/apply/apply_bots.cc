@@ -36,7 +36,8 @@ Verdict CommandExecutor::check_bot_may_run(AccountId bot, const Command& command
   if (send == nullptr || !send->room.is_none() || store_.bots.find(bot)->starts_conversations) {
     return Verdict::done;
   }
-  // An unknown recipient passes this check, so that the send itself reports that error.
+  // If the recipient does not exist, this check succeeds, so that applying the SendMessage command reports
+  // the unknown recipient.
   const auto recipient = store_.accounts.find_alive(send->recipient);
   return !recipient || store_.conversations.find(pair_of(bot, recipient->id))
              ? Verdict::done

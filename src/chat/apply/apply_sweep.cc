@@ -12,7 +12,8 @@ namespace parley::chat {
 namespace {
 
 constexpr std::size_t kRowsPerConversation = 4;  // The cost of examining one conversation, counted in rows.
-// The cost of handling one room membership: its own row, its room, and the room's next owner.
+// The cost of removing one room membership, counted in rows: the membership, the room, and the membership of
+// the member who may become the room's owner as a result.
 constexpr std::size_t kRowsPerMembership = 3;
 constexpr std::size_t kDeferredShareDivisor = 5;  // Deferred changes get at least a fifth of a budget.
 

@@ -58,7 +58,8 @@ std::vector<MessageFacts> load_facts(Store& store, std::span<const DeliveryQueri
                         .sent_at_unix_ms = send.sent_at_unix_ms,
                         .is_imported = send.is_imported});
   }
-  // Returns nullptr for an erased message, whose other rows remain until a Sweep erases them.
+  // Returns nullptr for an erased message. The queries below can still return the id of such a message,
+  // because its rows in other tables remain until a Sweep erases them.
   const auto find_message = [&](MessageId id) -> MessageFacts* {
     const auto found = std::ranges::lower_bound(messages, Position(id.value()), {}, &MessageFacts::position);
     return found != messages.end() && found->location.id == id ? &*found : nullptr;

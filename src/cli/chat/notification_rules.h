@@ -16,7 +16,8 @@ namespace parley::cli {
 struct NotificationSettings {
   v1::NotificationLevel level = v1::NOTIFICATION_LEVEL_UNSPECIFIED;
   bool is_group = false;
-  // In a muted room, only a mention other than @all, a quote or a reply in a followed thread can notify.
+  // In a muted room, only these can notify: a quote, a reply in a followed thread, and a mention other than
+  // @all.
   bool is_muted = false;
   bool follows_thread = false;
 };

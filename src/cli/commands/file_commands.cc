@@ -90,7 +90,8 @@ ExitCode delete_file(RpcHelper& rpc, const FileArgs& args) {
   return rpc.write<v1::DeleteFileResponse>(request, fmt::format("deleted file {}", args.id));
 }
 
-// Returns `output` if it names a file. If it is empty or a folder, appends the file's sanitized name.
+// Returns the path at which to save `file`. If `output` is empty or is a folder, the path is `output` with
+// the sanitized name of `file` appended. Otherwise the path is `output` itself.
 std::string download_path(const v1::File& file, const std::string& output) {
   if (std::error_code ignored; !output.empty() && !std::filesystem::is_directory(output, ignored)) {
     return output;

@@ -95,7 +95,8 @@ class ImportRun {
     if (const auto valid = accounts_.check_links(); !valid) {
       return import_refused(base::Code::invalid_argument, "BAD_LINK", valid.error());
     }
-    // Two accounts cannot be merged later, so the operator must decide before the import.
+    // A person in the export may have the name of an existing account. The operator must decide before the
+    // import whether that account is the same person's, because two accounts cannot be merged later.
     if (const auto names = accounts_.ambiguous_names(); !names.empty() && !options_.renames_taken) {
       if (!summary_.is_dry_run) {
         return import_refused(base::Code::already_exists, "NAME_TAKEN",

@@ -81,7 +81,8 @@ class StreamFeed {
   Fields trailers_;
   // By this time, a client that was cut off for reading too slowly must have read the pending output.
   std::optional<Time> cut_off_deadline_;
-  // By this time, the client must have read the rest of a stream whose outbox has finished.
+  // Once no further messages will be added to the outbox, the client must read the rest of the stream by this
+  // time.
   std::optional<Time> drain_deadline_;
   bool has_ended_ = false;
   bool is_truncated_ = false;

@@ -20,7 +20,8 @@ namespace parley::gateway {
 
 class EventEncoder {
  public:
-  // If `budget` is not null, the encoded bytes are charged to it once, for as long as any stream holds them.
+  // If `budget` is not null, the encoded bytes are charged to that budget. Streams that share one copy of the
+  // bytes also share one charge, which lasts until the last of those streams releases the bytes.
   [[nodiscard]] SharedBytes encode(const RpcMethod& method, Codec codec, std::string message,
                                    service::ResponseBudget* budget);
 

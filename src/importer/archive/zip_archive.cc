@@ -55,7 +55,8 @@ Result<ByteReader> open_zip_entry(const SharedZip& zip, const zip_stat_t& entry)
 }
 
 std::string describe_zip_error(int code) {
-  // A zip file's list of contents is at its end, so libzip does not recognize a truncated file at all.
+  // A zip file's list of contents is at its end. A truncated file lacks that list, so libzip does not
+  // recognize it as a zip file at all.
   if (code == ZIP_ER_NOZIP || code == ZIP_ER_INCONS) {
     return "the zip file is incomplete or damaged; download it again";
   }

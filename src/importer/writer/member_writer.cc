@@ -147,7 +147,8 @@ Status MemberWriter::add(chat::RoomId room, std::span<const PersonId> people) {
   if (!together) {
     return std::unexpected(together.error());
   }
-  // If anyone exceeds a limit, add the people one at a time, to skip only those who do.
+  // The whole command is refused if adding any one person would exceed a limit on room memberships. In that
+  // case, add the people one at a time, so that only the people who do not fit are skipped.
   for (std::size_t index = 0; together->verdict != chat::Verdict::done && index < people.size(); ++index) {
     const auto alone = context_.destination.run(chat::ImportMembers{room, {command.members[index]}},
                                                 chat::Verdict::too_many_memberships);

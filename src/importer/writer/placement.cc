@@ -114,7 +114,8 @@ Result<bool> Placement::continue_last_part(const Message& first_new) {
   chat::ImportTarget& target = parts_.back().target;
   chat::LockForImport command = lock_command(parts_.back().archive_number);
   command.lock_version = target.lock_version;
-  // Compare the times only if the messages have no Message::sequence. Otherwise times may be out of order.
+  // Compare the times only if the messages have no Message::sequence. Messages that have a sequence are
+  // sorted by that number, so their times may be out of order.
   const bool is_older =
       first_new.sequence == 0 && first_new.sent_at_unix_us / 1'000 < target.newest_message_unix_ms;
   if (target.is_in_use || is_older || (target.is_public && command.by_invitation)) {

@@ -33,14 +33,16 @@ class Placement {
   // Locks a part that can take the messages from `first_new` on, and creates such a part if necessary. That
   // part is then the last of parts(). `first_new` is the first message that is not imported yet.
   [[nodiscard]] Status lock_for(const Message& first_new);
-  // Creates a conversation that has no messages, unless the chat already has one in its place.
+  // Creates the conversation for a source conversation that has no messages. Creates nothing if the
+  // destination already has a conversation with the same name or the same accounts.
   [[nodiscard]] Status create_empty();
 
   [[nodiscard]] const std::vector<Part>& parts() const { return parts_; }
   // Whether an admin has deleted the conversation or one of its archives. A later import then adds no
   // messages.
   [[nodiscard]] bool is_deleted() const { return std::ranges::any_of(parts_, &Part::is_deleted); }
-  // The scope of the import keys of all the conversation's messages. There must be at least one part.
+  // Returns the scope in which the import keys of this conversation's messages are unique. All parts share
+  // this scope. Call this only if parts() is not empty.
   [[nodiscard]] chat::ImportScope message_scope() const {
     return {chat::ImportKeyKind::message, parts_.front().target.id};
   }

@@ -16,7 +16,8 @@
 
 namespace parley::lab {
 
-// A stamp holds the values that the protocol assigns to a new message. Only SendMessage uses its stamp.
+// A stamp holds the values that the protocol assigns to a new message. ChatStore::execute() accepts a stamp
+// with any request, but uses it only for SendMessage.
 struct MessageStamp {
   MessageId id;
   std::int64_t order = 0;  // Messages are listed by this number, and then by id.

@@ -44,7 +44,8 @@ class BlobDiskPool {
 
   // Waits for the running jobs, and destroys the waiting ones without running them.
   void stop() {
-    // Join the threads only after the lock is released, because a job that calls try_run() needs the lock.
+    // Destroying `threads` joins the threads. That must happen after the lock is released, because a job that
+    // calls try_run() needs the lock. `threads` is therefore declared before `lock`.
     std::vector<std::jthread> threads;
     const std::scoped_lock lock(mutex_);
     is_stopped_ = true;

@@ -42,7 +42,8 @@ class DiskWriter {
   [[nodiscard]] bool store(raft::StorageBatch& batch);
   // Queues a compaction behind the batches that are already queued. Returns false if the queue is full.
   [[nodiscard]] bool compact(const raft::CompactionPoint& point) { return queue_.try_push(point); }
-  // Ends the current segment behind the batches that are already queued. Returns false if the queue is full.
+  // Queues a request to end the current segment. The request runs after the batches that are already queued.
+  // Returns false if the queue is full.
   [[nodiscard]] bool start_new_segment() { return queue_.try_push(StartNewSegment{}); }
   // Queues the members' durable log positions, which the log records for rollback detection (rule 14).
   // Returns false if the queue is full.

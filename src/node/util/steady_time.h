@@ -1,4 +1,4 @@
-// SteadyTime is a point in time on the monotonic clock, which changes to the system time do not affect.
+// SteadyTime is a point in time on the monotonic clock. Setting the system time does not affect that clock.
 #pragma once
 
 #include <chrono>

@@ -9,7 +9,7 @@
 namespace parley::operations {
 namespace {
 
-// These limits on the lists and texts in a BackupRecord keep it below the maximum size of a cluster record.
+// A BackupRecord must stay below the maximum size of a cluster record, so its lists and texts are limited.
 constexpr std::size_t kMaxRecordedPredecessors = 32;
 constexpr std::size_t kMaxRecordedNodes = 9;
 constexpr std::size_t kMaxRecordedCharacters = 1'000;

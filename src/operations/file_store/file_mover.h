@@ -24,7 +24,8 @@ namespace parley::operations {
 
 class FileMover final : public Task {
  public:
-  // The time between two sweeps, in which the leader deletes the objects of deleted files.
+  // The time between two sweeps of the file store. In a sweep, the leader deletes the objects of deleted
+  // files.
   static constexpr std::chrono::seconds kSweepInterval = std::chrono::hours(1);
 
   // A move stores its progress after each batch of at most `chunks_per_step` chunks, which bounds the copying

@@ -76,7 +76,7 @@ class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
  public:
   explicit ResponseBudget(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
-  // Returns the bytes that the responses to reads, streams and writes occupy together.
+  // Returns the total size of the charged responses of all three kinds: to reads, to streams and to writes.
   [[nodiscard]] std::size_t used_bytes() const { return used_bytes_.load(std::memory_order_relaxed); }
   // Returns true if a new write (or a new read, if `for_write` is false) must be refused.
   [[nodiscard]] bool is_exhausted(bool for_write) const {
@@ -126,7 +126,8 @@ class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
   static constexpr std::size_t kOverheadBytes = 128;  // Bookkeeping memory per response.
   static constexpr std::size_t kSmallResponseBytes = 16UL * 1024;
   static constexpr std::size_t kStreamReserveBytes = 256UL * 1024 * 1024;
-  // The most that one stream may queue by using the reserve. It fits one chat message of the maximum size.
+  // The most that one stream may queue by using the reserve. This amount is enough for one chat message of
+  // the maximum size.
   static constexpr std::size_t kStreamShareOfReserveBytes = 20UL * 1024;
   static constexpr std::size_t kGuaranteedStreamBytes = 1024;
 
@@ -140,7 +141,8 @@ class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
     if (bytes <= kGuaranteedStreamBytes || bytes <= free_bytes / 16) {
       return true;
     }
-    // Responses to writes have a budget of their own, so they do not use up the reserve.
+    // Responses to writes have a budget of their own, and must not use up the reserve. used_bytes() includes
+    // those responses, so the limit below is raised by their size.
     const std::size_t write_bytes = write_bytes_.load(std::memory_order_relaxed);
     return bytes <= kStreamShareOfReserveBytes &&
            used_bytes() + bytes <= max_bytes_ + reserve_bytes + write_bytes;

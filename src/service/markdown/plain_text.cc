@@ -125,7 +125,8 @@ std::string_view code_of_block(std::string_view block) {
   const std::string_view fence = block.substr(0, 1);
   block.remove_prefix(skip_characters(block, fence));
   block = block.substr(0, block.find_last_not_of(fence) + 1);
-  // A word after the opening fence names the language if both fences have their own lines.
+  // A word directly after the opening fence names the language, as in "```python". This applies only if the
+  // line ends after that word, and the closing fence is on a line of its own.
   const std::size_t after_word = skip_characters(block, kLanguageCharacters);
   const bool has_language =
       block.ends_with('\n') && after_word + 2 < block.size() && block.find_first_of("\r\n") == after_word;

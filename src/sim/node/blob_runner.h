@@ -22,7 +22,8 @@ class BlobRunner final : private blobs::Environment {
     virtual ~Process() = default;
     [[nodiscard]] virtual blobs::Time steady_now() const = 0;
     [[nodiscard]] virtual const node::NodeStatus& status() const = 0;
-    // Runs `action` unless the process has ended by then. A frozen process runs it when it thaws.
+    // Runs `action` after `delay`, unless the process has ended by then. If the process is frozen at that
+    // time, `action` runs when the process thaws.
     virtual void schedule(Duration delay, std::move_only_function<void()> action) = 0;
     [[nodiscard]] virtual bool send_now(base::NodeId to, node::PeerMessage message) = 0;
     virtual void read(node::ReadMode mode, Duration timeout, node::ReadCallback done) = 0;

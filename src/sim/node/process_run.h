@@ -197,7 +197,8 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   node::DataFolder folder_;
   const raft::Member self_;
   const std::uint64_t process_id_;
-  // Scheduled actions hold a weak pointer to this, and do nothing once the process is destroyed.
+  // Each scheduled action holds a weak pointer to `alive_`. The pointer expires when this ProcessRun is
+  // destroyed, and the action then does nothing.
   const std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
   std::uint64_t freezes_ = 0;
   bool is_frozen_ = false;

@@ -286,7 +286,8 @@ void RandomFaultRun::run_fault_phase() {
     activity_client_.start();
   }
   if (features_.checks_integrations) {
-    // The setup finishes before the faults begin, so that the run's snapshots contain its rows.
+    // The integration client begins with a setup, which puts rows into the tables for bots, hooks and push.
+    // Wait for this setup before the faults begin, so that the run's snapshots contain those rows.
     integration_client_.start();
     if (!cluster_.run_until([this] { return integration_client_.is_set_up(); }, kProgressTimeout)) {
       cluster_.history.report_violation("the new cluster did not complete the integration client's setup");

@@ -76,7 +76,8 @@ void write_part(const Conversion& conversion, const Json& attachment, const char
   conversion.writer.end_line();
 }
 
-// Writes the attachment's author or title, as a link if `url` is set. If `text` is blank, omits the link too.
+// Writes `text`, which is the attachment's author or title. If `url` is set, the text becomes a link. A blank
+// `text` produces no link, even if `url` is set.
 void write_linked_part(const Conversion& conversion, const std::string& text, const std::string& url,
                        Style style) {
   if (const std::string_view label = base::trimmed(text); url.empty() || label.empty()) {

@@ -1,4 +1,5 @@
-// Converts Slack's references to users, channels, groups, dates and URLs into spans.
+// Slack's text can contain references to users, channels, groups, dates and URLs. These functions convert
+// each reference into a Span (see webhooks/markdown/span.h).
 #pragma once
 
 #include <functional>
@@ -23,7 +24,8 @@ struct IdResolver {
 // Converts all entities and shortcodes in `text`, which must not be code or a URL.
 [[nodiscard]] std::string decode_text(std::string_view text);
 
-// In these functions, `label` is the sender's name for the target, and may be empty.
+// In these functions, `label` is the name that the message itself gives for the user, channel or group. It
+// may be empty.
 [[nodiscard]] Span user_reference(std::string_view id, std::string_view label, const IdResolver& resolver);
 [[nodiscard]] Span channel_reference(std::string_view id, std::string_view label, const IdResolver& resolver);
 [[nodiscard]] Span group_reference(std::string_view id, std::string_view label);

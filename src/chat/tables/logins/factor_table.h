@@ -44,7 +44,8 @@ class FactorTable {
 
   // Returns nullopt if the ticket is unknown or has expired.
   [[nodiscard]] std::optional<LoginTicket> find_ticket(const TicketHash& hash, std::int64_t now_ms);
-  // Keeps only the account's newest kMaxTicketsPerAccount tickets, so expired tickets need no Sweep.
+  // Inserts the ticket, and keeps only the account's newest kMaxTicketsPerAccount tickets. This limit bounds
+  // the table's size, so no Sweep has to delete expired tickets.
   void insert_ticket(Position position, const TicketHash& hash, const LoginTicket& ticket);
   void erase_ticket(const TicketHash& hash);
   void erase_tickets(AccountId account);
