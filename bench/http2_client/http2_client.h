@@ -17,7 +17,8 @@
 
 namespace parley::bench {
 
-// Holds the body of one request, and receives its response. It can be used again once its stream has closed.
+// Holds the body of one request, and receives the response. An Http2Call can be used again once the request's
+// stream has closed.
 class Http2Call {
  public:
   virtual ~Http2Call() = default;

@@ -75,7 +75,8 @@ std::optional<Problem> error_field_of(const json& object) {
   return found == object.end() ? std::nullopt : problem_of(*found);
 }
 
-// The token becomes part of a URL's path and of a response, so RFC 8555 restricts it to base64url.
+// Checks the token of a challenge. For HTTP-01, the token becomes part of the URL path that the ACME server
+// requests, and of the response to that request. RFC 8555 therefore restricts the token to base64url.
 bool is_token(std::string_view token) {
   return !token.empty() && base::has_only_alphanumerics_and("-_", token);
 }

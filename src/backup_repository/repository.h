@@ -58,7 +58,8 @@ class Repository {
   [[nodiscard]] Result<std::string> read_object(const ObjectId& id) const;
   [[nodiscard]] Result<std::vector<ObjectId>> read_index(const ObjectId& id) const;
 
-  // Both write methods read the object back and compare it. write_object() returns the stored size in bytes.
+  // After writing, each of these two methods reads the object back and compares it with what was written.
+  // write_object() returns the stored size in bytes.
   [[nodiscard]] Result<void> write_manifest(const std::string& backup_name, const Manifest& manifest) const;
   [[nodiscard]] Result<std::uint64_t> write_object(const ObjectId& id, std::string_view contents,
                                                    Compression compression) const;

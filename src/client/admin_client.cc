@@ -74,7 +74,8 @@ UntypedOutcome AdminClient::write_into(google::protobuf::Message& response,
     const RetryDecision next = request_id.is_taken_by_another_request(failure->error)
                                    ? tracker.on_request_id_reused(failure->error)
                                    : tracker.on_error(*failure);
-    // The tracker asks for a new id at most once, if this machine's clock is far from the cluster's time.
+    // If this machine's clock is far from the cluster's time, the node rejects the request id, which contains
+    // a time. The tracker can then ask for a new id. It does so at most once, so this loop ends.
     if (next != RetryDecision::retry_with_new_id) {
       if (tracker.is_unknown()) {
         return Unknown{.error = tracker.error(), .request_id = request_id.value()};

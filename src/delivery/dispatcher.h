@@ -120,7 +120,8 @@ class Dispatcher {
   std::set<TimeKey> waiting_;
   // The receivers whose attempt is due.
   AttemptScheduler ready_;
-  // The receivers with notices that are not in flight, ordered by RetryQueue::next_to_expire_unix_ms().
+  // Each receiver that has at least one notice which is not in flight. The set is ordered by
+  // RetryQueue::next_to_expire_unix_ms().
   std::set<TimeKey> expiring_;
   std::map<std::uint64_t, RunningAttempt> in_flight_;  // By attempt id.
   std::uint64_t last_attempt_id_ = 0;

@@ -20,10 +20,12 @@ struct Now {
 struct Limits {
   // The most attempts that may be in flight at once. AttemptScheduler shares them out among the receivers.
   std::size_t max_in_flight = 2'048;
-  // An attempt that takes this long is slow. AttemptScheduler then applies stricter limits to its receiver.
+  // An attempt that takes this long is slow. AttemptScheduler applies stricter limits to the receiver of a
+  // slow attempt.
   std::int64_t slow_attempt_ms = 5'000;
 
-  // The most notices in the queue of one subscription, and of one hook. Calls set aside do not count.
+  // `push_queue` is the maximum number of notices in one subscription's queue, and `hook_queue` is the
+  // maximum in one hook's queue. A call that has been set aside does not count towards `hook_queue`.
   std::size_t push_queue = 64;
   std::size_t hook_queue = 256;
   std::size_t set_aside_per_hook = 64;

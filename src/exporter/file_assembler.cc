@@ -52,7 +52,8 @@ Result<std::optional<std::string>> FileAssembler::assemble(const chat::File& fil
     missing_files_.emplace(file.id, file.metadata.name);
     return std::nullopt;
   }
-  // Delete the blobs only now, because a file can contain the same blob several times.
+  // A file can contain the same blob several times, so delete its blobs only after the whole file has been
+  // written.
   for (const chat::FileChunk& chunk : *chunks) {
     if (!chunk.is_in_other_files) {
       backup_.delete_blob(chunk.hash);

@@ -10,7 +10,8 @@
 
 namespace parley::health {
 
-// The subject of the findings that list copies of old data. A node without such copies has no finding.
+// The subject of the findings about old data that a node still keeps: data that was set aside, or blobs that
+// may belong to another cluster. A node without such data has no finding with this subject.
 inline constexpr const char* kCopiesSubject = "copies";
 
 // Describes the node and the machine that made the observations. The texts of findings include these phrases.

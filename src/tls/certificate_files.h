@@ -35,7 +35,7 @@ inline constexpr std::string_view kJoinTokenFilePrefix = "code-";
 [[nodiscard]] Result<CertificateAuthority> store_ca(
     const std::string& folder, const std::function<Result<CertificateAuthority>()>& obtain_ca);
 
-// Loads the CAs that a client trusts from a PEM file with one or more certificates.
+// Reads a PEM file with one or more certificates, and returns them as the CAs that a client trusts.
 [[nodiscard]] Result<Trust> load_trust(const std::string& file);
 
 }  // namespace parley::tls

@@ -14,7 +14,8 @@ namespace parley::webhooks {
 
 struct Message {
   Markdown body;  // Not empty, and within base::kMaxBodyBytes.
-  // The payload has `"response_type": "ephemeral"`: a bot means its reply only for the user who called it.
+  // True if the payload has `"response_type": "ephemeral"`. A bot uses this value for a reply that is
+  // intended only for the user who called the bot.
   bool is_ephemeral = false;
 };
 

@@ -19,7 +19,8 @@ namespace parley {
 void fuzz_file_store_records(std::string_view bytes) {
   const std::string text(bytes);
 
-  // Encoding truncates a report's long error messages, so the round trip starts from an encoded report.
+  // Encoding truncates a report's long error messages, so the fuzzer's input may not survive a round trip
+  // unchanged. The check therefore starts from `report`, which has been through the encoder once.
   const std::string report = operations::encode_member_report(operations::decode_member_report(text));
   base::ensure(operations::encode_member_report(operations::decode_member_report(report)) == report,
                "a report survives a round trip");

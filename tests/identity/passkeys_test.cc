@@ -127,7 +127,8 @@ TEST(Passkeys, LimitsCbor) {
   const auto nested = [](std::size_t depth) { return unhex("a101") + std::string(depth, '\x81') + '\0'; };
   EXPECT_TRUE(read_cbor_map(nested(10)));
   ASSERT_FALSE(read_cbor_map(nested(300)));
-  // Huge declared lengths, an indefinite length, a tag, a repeated label, an array, and no bytes.
+  // Each of these inputs must be rejected. In order, they are: three inputs that declare a huge length, a map
+  // of indefinite length, a tag, a repeated label, an array instead of a map, and an empty input.
   for (const char* hex : {"a1019a7fffffff", "bb8000000000000000", "a1015bffffffffffffffff", "bfff",
                           "a101c100", "a201010102", "80", ""}) {
     EXPECT_FALSE(read_cbor_map(unhex(hex))) << hex;
@@ -138,7 +139,8 @@ TEST(Passkeys, HandlesDamagedResponses) {
   for (const char* algorithm : {"ES256", "EdDSA", "RS256"}) {
     const Authenticator device{.key = TestKey(algorithm)};
     for_each_mutation(device.attestation(), [&](const std::string& bytes) {
-      // Nothing signs these bytes, so a mutation may be accepted. The id and key must then come from them.
+      // No signature covers the attestation, so a mutated attestation may be accepted. In that case, the
+      // passkey's credential id and public key must come from the mutated bytes.
       const auto passkey =
           verify_registration(example_party(), "challenge", device.client_data("create"), bytes);
       EXPECT_TRUE(!passkey || bytes.contains(passkey->credential_id + passkey->public_key));

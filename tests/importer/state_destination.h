@@ -58,7 +58,8 @@ class StateDestination final : public Destination {
     return crashes ? Result<decltype(results)>(std::unexpected("interrupted")) : results;
   }
 
-  // With faults, some proposals are applied only when their results are read, so later ones overtake them.
+  // If `faults` is set, some proposals are delayed until the caller reads their results. A later proposal can
+  // then be applied before a delayed proposal.
   std::future<ProposalResults> start_proposal(std::span<const chat::Command> commands) override {
     if (!happens(3)) {
       return Destination::start_proposal(commands);

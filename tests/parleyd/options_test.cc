@@ -152,7 +152,8 @@ TEST(Options, WarnsOfLoopbackAddressesInAMultiMachineList) {
   EXPECT_EQ(warning("1=127.0.0.1:7701,2=127.0.0.1:7711"), "") << "all nodes are on one machine";
 }
 
-// An unset variable in a script or a systemd unit must not cause the node to bootstrap a single-node cluster.
+// An unset variable in a script or a systemd unit gives a flag an empty value. If an empty --cluster or
+// --join counted as absent, the node would bootstrap a single-node cluster by mistake.
 TEST(Options, RejectsEmptyValues) {
   for (const char* flag :
        {"--config", "--data", "--client", "--peer", "--http", "--cluster", "--advertise-client",

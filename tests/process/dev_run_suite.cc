@@ -99,7 +99,7 @@ class DevRun {
   [[nodiscard]] std::vector<std::string> nodes() const {
     return all_matches("(node \\d+ +client .*) process \\d+");
   }
-  // Sends SIGINT, as Ctrl-C does, and expects all nodes that the script started to exit.
+  // Sends SIGINT to the script, as Ctrl-C does. Expects the script and all its nodes to exit.
   void interrupt() {
     const auto pids = all_matches("node \\d+ +client .* process (\\d+)");
     ASSERT_THAT(pids, Not(IsEmpty()));

@@ -158,7 +158,8 @@ TEST_P(RandomInputSuite, RefusedRequestsChangeNothing) {
                   100U * static_cast<std::uint32_t>(method.index()));
   ASSERT_NO_FATAL_FAILURE(renew_user());
   auto rows = rows_at(1);
-  // Streams get a short timeout, because a watch from a future position correctly waits for that position.
+  // A random request can start a watch at a position that the log has not reached. Such a watch correctly
+  // waits for that position, so streaming methods get a short timeout.
   const std::chrono::milliseconds limit = std::chrono::seconds(method.server_streaming() ? 1 : 60);
   int decoded = 0;
   int refused = 0;

@@ -186,7 +186,7 @@ class MovingWatch : public ::testing::Test {
     const auto connections = recorder_.connections();
     std::size_t visit = connections.size() - 1;
     while (connections[visit].server != address(node)) {
-      --visit;  // The watch has already moved on, so go back to its connection to the lagging node.
+      --visit;  // The watch has since connected to another node, so look at its earlier connections.
     }
     ASSERT_LT(applied_at(cluster_, node), connections[visit].position) << "the node is behind the watch";
     EXPECT_TRUE(wait_until(
@@ -341,7 +341,8 @@ TEST(WatchSuite, LaggingNodeSendsOnlyHeartbeatsUntilItReachesStartPosition) {
   const auto others = cluster.all_but(lagging);
   SendWorkload workload(cluster.client(others), cluster.client(others), "ann", "bob");
   workload.wait_for_more(5);
-  // The follower must apply the entry that created bob's session before its disk stalls.
+  // The follower needs bob's session to accept his watch below. So before stalling the follower's disk, wait
+  // until the follower has applied the entry that created the session.
   cluster.wait_until_applied({lagging}, applied_at(cluster, leader));
   fault.set_log_sync(LogSync::stalls);
   ASSERT_TRUE(wait_until([&] { return fault.is_stalled(); }));

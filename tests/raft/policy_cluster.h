@@ -37,10 +37,12 @@ class PolicyCluster {
   [[nodiscard]] bool is_down(const std::string& name) const { return !cluster_.nodes().at(name).core; }
   // Keeps the node from starting elections. It still follows, votes and responds.
   void forbid_campaign(const std::string& name) { run("may-campaign " + name + " allowed=false"); }
-  // Starts a node with an empty log. It asks the leader to admit it on every tick until it receives entries.
+  // Starts a node with an empty log. On every tick, the node asks the leader for admission to the cluster.
+  // The node stops asking once it has received entries.
   void start_empty(const std::string& name);
 
-  // Ticks until a leader has committed an entry in its term and holds its lease. Returns the leader's name.
+  // Ticks until there is a leader that has committed an entry in its term, and to which a quorum has
+  // responded within the election timeout. Returns the leader's name.
   [[nodiscard]] std::string leader();
   [[nodiscard]] const Core& core(const std::string& name) const { return *cluster_.nodes().at(name).core; }
   [[nodiscard]] MembershipPolicy& policy_of(const std::string& name) { return policies_.at(name); }

@@ -70,7 +70,8 @@ class ForwardingFollower : public LocalNode {
   std::vector<node::CallToLeader> calls;
   // How many of the first forwarded calls fail with an unknown outcome, without being passed to `leader`.
   std::size_t lost_responses = 0;
-  // If true, the next operation has an unknown outcome, as if this node had started it as the leader.
+  // If true, the next operation has an unknown outcome. This simulates a node that starts the operation as
+  // the leader, and then loses its leadership.
   bool is_losing_leadership = false;
 
  private:

@@ -117,7 +117,8 @@ TEST(Retry, J5_CreateAccountWithAnotherPasswordRevealsNothingAboutTheFirst) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, base::Code::invalid_argument);
   EXPECT_TRUE(refused.error().position.is_none());
-  // The request id of a CreateAccount is scoped to the name, so with another name it is a new request.
+  // The request id of a CreateAccount is scoped to the account name. A request with the same id but another
+  // name therefore counts as a new request.
   v1::CreateAccountRequest other = request;
   other.set_name("bob");
   const auto reused = api.call<v1::CreateAccountResponse>(other);

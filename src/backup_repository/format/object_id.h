@@ -11,7 +11,8 @@
 
 namespace parley::backup_repository {
 
-// ObjectCodec derives an id from the object's contents, so ids are evenly distributed.
+// An id is a keyed hash, which ObjectCodec computes from the object's contents. Ids are therefore evenly
+// distributed.
 struct ObjectId {
   std::array<std::uint8_t, 20> bytes{};
   auto operator<=>(const ObjectId&) const = default;

@@ -40,7 +40,8 @@ Verdict CommandExecutor::create_imported_account(const ImportAccount& command) {
     return Verdict::too_many_bots;
   }
   const AccountId id(position_.value());
-  // The password version stays none, so a login with a password fails until a reset link has set one.
+  // The account has no password, so its password version stays none. A login with a password fails until the
+  // person has set a password through a reset link.
   store_.accounts.insert(
       {.id = id, .name = command.name, .alive = true, .created_at_unix_ms = wall_unix_ms()}, "");
   store_.profiles.put(id, {command.display_name.shown, command.display_name.key, command.about});

@@ -1,4 +1,4 @@
-// Applies the commands for push subscriptions, and EndReceiver, which also applies to hooks.
+// Applies the commands for push subscriptions. One of them, EndReceiver, can also disable a hook.
 #include "chat/apply/command_executor.h"
 
 namespace parley::chat {

@@ -18,7 +18,8 @@ class DateFilter {
   // Every matching message has an id between these two exclusive bounds.
   [[nodiscard]] MessageId above() const { return above_; }
   [[nodiscard]] MessageId below() const { return below_; }
-  // Whether the message was sent within the query's dates. Its id must be between above() and below().
+  // Whether the message was sent within the query's dates. Call this only for a message whose id is between
+  // above() and below().
   [[nodiscard]] bool matches(const MessageRow& row) const;
 
  private:

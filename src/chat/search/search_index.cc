@@ -83,7 +83,8 @@ std::optional<AccountRow> find_account_by_name(Store& store, std::string_view in
   return store.accounts.find_alive(fold_name(input.substr(input.starts_with('@') ? 1 : 0)));
 }
 
-// Returns the accounts whose display name is `name` or, if there are none, contains the words of `name`.
+// Returns the accounts whose display name is `name`. If there are none, returns the accounts whose display
+// name contains the words of `name`.
 std::vector<AccountId> find_by_display_name(Store& store, std::string_view name) {
   const std::string key = display_name_key(name);
   if (key.empty()) {

@@ -250,7 +250,8 @@ std::string search_words(std::string_view text) {
   if (is_simple_ascii(text)) {
     return simple_ascii_words(text);
   }
-  // Text between spaces can be processed on its own, so the slow Unicode rules run only where needed.
+  // The text can be split at spaces without changing the result. The loop therefore alternates between parts
+  // that are simple ASCII and parts that are not. Only the latter go through the slow Unicode rules.
   std::string words;
   for (bool is_simple = true; !text.empty(); is_simple = !is_simple) {
     const std::string_view part = text.substr(0, leading_pieces_length(text, is_simple));

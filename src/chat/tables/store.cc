@@ -57,7 +57,8 @@ std::optional<ImportTarget> Store::import_target(const ConversationSelector& sel
   for (const Lane lane : room ? room_lanes() : all_direct_lanes()) {
     newest_id = std::max(newest_id, messages.last_below(id, lane, kMaxMessageId).value_or(MessageId()));
   }
-  // Imported messages precede all messages sent in this chat. So if the newest one is imported, all are.
+  // Imported messages precede all messages sent in this chat. So if the conversation's newest message is
+  // imported, all its other messages are imported too.
   const auto newest = messages.find(newest_id);
   const ImportLockRow lock = imports.find_lock(id).value_or(ImportLockRow());
   return ImportTarget{.id = id,

@@ -26,7 +26,7 @@ struct BackupStreamOptions {
   backup::Unpacker::Sink on_unpacked;
 };
 
-// Streams a backup and verifies it. An interrupt of `progress` cancels the stream.
+// Streams a backup and verifies it. The stream is cancelled if `progress` catches a signal, such as Ctrl-C.
 [[nodiscard]] base::Result<ReceivedBackup> receive_backup(CliContext& context, client::AdminClient& admin,
                                                           Progress& progress,
                                                           const BackupStreamOptions& options);

@@ -33,7 +33,8 @@ std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, 
     if (group) {
       return *group;
     }
-    // If there is no such group, look for a room below, because a room's name may also contain commas.
+    // `name` looks like a group's name, which is a comma-separated list of accounts. But a room's name may
+    // also contain commas. So if there is no such group, continue and look for a room with that name.
     if (group.error().code != base::Code::not_found) {
       return std::unexpected(context_.fail(group.error()));
     }

@@ -20,7 +20,8 @@
 
 namespace parley::cli {
 
-// The advice that a command prints if its write returns a new secret, but the user does not receive it.
+// Some commands send a write whose response contains a new secret. This is the advice that such a command
+// prints if the user does not receive the secret.
 struct SecretAdvice {
   std::string_view if_unknown;  // The outcome of the write is unknown.
   std::string_view if_lost;     // The write succeeded, but the secret could not be printed.

@@ -8,10 +8,12 @@
 namespace parley::cli {
 
 std::vector<std::string> draw_qr_code(const std::string& text, bool sets_colors) {
-  // The light margin is narrower than the standard's four squares, so that the code fits a small terminal.
+  // The width of the light-colored margin around the QR code, in squares. The QR standard requires four
+  // squares. This margin is narrower, so that the QR code fits a small terminal.
   constexpr int kMargin = 2;
   constexpr std::array kBlocks = {" ", "▄", "▀", "█"};
-  // These entries of the 256-color palette are pure white and black. Themes change only the first 16 entries.
+  // Selects colors 231 and 16 of the terminal's 256-color palette, which are pure white and pure black. A
+  // terminal theme changes only colors 0 to 15, so the QR code looks the same in every theme.
   constexpr const char* kWhiteOnBlack = "\x1b[38;5;231;48;5;16m";
   const std::unique_ptr<QRcode, decltype(&::QRcode_free)> code(
       ::QRcode_encodeString8bit(text.c_str(), 0, QR_ECLEVEL_L), &::QRcode_free);

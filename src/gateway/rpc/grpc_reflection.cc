@@ -20,7 +20,8 @@ namespace v1alpha = grpc::reflection::v1alpha;
 using google::protobuf::DescriptorPool;
 using google::protobuf::FileDescriptor;
 
-// A request only names a file or a symbol. It is parsed on the network thread, so it must be small.
+// A reflection request only names a file or a symbol, so a small limit is enough. The network thread parses
+// the request, so a large request would delay all other connections.
 constexpr std::size_t kMaxReflectionRequestBytes = 4'096;
 
 using DescriptorCache = std::map<std::string, std::string>;

@@ -28,7 +28,8 @@ class MessageSpool {
   // The message must exist.
   [[nodiscard]] Result<Message> get(ConversationId conversation, const std::string& key);
   [[nodiscard]] Status update_pin_and_reactions(const Message& message);
-  // Whether the reply's `thread_key` names a message that is neither a reply nor newer than `reply`.
+  // Whether `reply.thread_key` names a message that can start the thread. That message must not be a thread
+  // reply itself, and must not be newer than `reply`.
   [[nodiscard]] Result<bool> has_thread_start(const Message& reply);
   // Whether the message's `quoted_key` names an earlier message of its conversation.
   [[nodiscard]] Result<bool> has_quoted_message(const Message& message);

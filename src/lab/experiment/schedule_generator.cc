@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::uint64_t kMinGeneratedSteps = 6;
 constexpr std::uint64_t kMaxGeneratedSteps = 12;
-// A pause after a step that is long enough for any protocol to finish a request, if nothing has failed.
+// A pause after a step. If nothing has failed, this pause is long enough for any protocol to finish a
+// request.
 constexpr Duration kRequestWait{100};
 
 // No expression in this class draws two random numbers. Compilers may evaluate operands in any order, so the

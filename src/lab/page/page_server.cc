@@ -29,7 +29,8 @@ using boost::system::error_code;
 
 constexpr std::chrono::seconds kPageConnectionTimeout{30};
 constexpr std::chrono::milliseconds kPageAcceptRetryDelay{100};
-// The limit is large because browsers also send the cookies that programs on this host's other ports set.
+// A browser does not separate cookies by port, so it also sends the cookies of other programs on this host.
+// The limit is large to allow for those cookies.
 constexpr std::uint32_t kMaxPageHeaderBytes = 64 * 1024;
 constexpr std::string_view kPageSecurityPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "

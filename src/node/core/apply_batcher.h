@@ -20,7 +20,7 @@ class ApplyBatcher {
 
   void add_entries(std::vector<ApplyItem> items);
   void add_reads(std::vector<ReadyReads> reads);
-  // Drops the waiting entries, and returns the writes that were waiting for their results.
+  // Drops the entries in the batch. Returns the writes that were waiting for those entries to be applied.
   [[nodiscard]] ReturnedWrites discard_entries();
   // Passes the batch to the apply thread. Does nothing if the batch is empty, or if the node is switching to
   // a snapshot. A follower also defers entries that no request or watch needs yet, until kMaxApplyDelay has

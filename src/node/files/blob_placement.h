@@ -35,7 +35,8 @@ class BlobPlacement {
   // describes. The scrubber receives the edited list at once, or in a later task if the file store must be
   // checked first.
   void on_range(base::Result<ChunkRange> range, blobs::BlobService& service);
-  // Makes surplus_blobs() return nullopt until the next count. Call it before storing an uploaded blob.
+  // Discards the count of surplus blobs, so that surplus_blobs() returns nullopt until a scrubber round has
+  // counted them again. Call this method before storing an uploaded blob, which could make the count wrong.
   void forget_count();
   // Whether the scrubber must run when the state changes. Returns false only if all chunks belong in the file
   // store and this node has no local copies left.

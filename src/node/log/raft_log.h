@@ -45,7 +45,8 @@ class RaftLog final : public OrderedLog {
   // Writes entry 1 into the empty log.
   void bootstrap(const raft::BootstrapRecord& record);
   void step(const raft::Message& message);
-  // Reports that `from` is alive. Traffic from the leader resets the timer of timed_out_leader().
+  // Reports that `from` is alive. If `from` is the leader, this resets the time since the leader's last
+  // message, which timed_out_leader() checks.
   void on_peer_activity(const raft::Member& from);
   void tick();
   // Re-evaluates leader eligibility now, without waiting for the next tick, and returns the result.
@@ -104,7 +105,8 @@ class RaftLog final : public OrderedLog {
   // Returns a human-readable reason why this node is not eligible to lead, or an empty string if it is
   // eligible.
   [[nodiscard]] std::string_view ineligibility_reason() const { return eligibility_.why_not(); }
-  // Like ineligibility_reason(), but also reports a stalled disk on a node that remains the leader.
+  // Like ineligibility_reason(), but also reports the stalled disk of a leader that is still eligible. A
+  // leader stays eligible for a while during a stall, unless a majority of the voters has better disks.
   [[nodiscard]] std::string_view trouble() const { return eligibility_.trouble(); }
 
  private:

@@ -19,7 +19,8 @@ namespace parley::operations {
 // fields.
 void adopt_record(BackupRecord& record, const base::ClusterId& cluster_id);
 
-// Returns when the next backup attempt is due, which is at most one interval and a minute from now.
+// Returns the time at which the next backup attempt is due. That time is at most one interval plus one minute
+// from now.
 [[nodiscard]] std::int64_t next_attempt_unix_s(const BackupRecord& record, std::int64_t interval_s,
                                                std::int64_t now_unix_s);
 

@@ -42,7 +42,8 @@ class GarbageCollector {
   [[nodiscard]] base::NodeId take_silent_member() { return std::exchange(silent_member_, {}); }
 
  private:
-  // Asks all members, and returns false only if none of them can be making a backup from the store.
+  // Asks all members whether they are making a backup, which could still need objects in the file store.
+  // Returns true if any member is making one, or does not respond and so might be making one.
   [[nodiscard]] bool may_be_making_backup();
 
   FileCluster& cluster_;

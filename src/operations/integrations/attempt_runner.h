@@ -32,7 +32,7 @@ struct DeliveryContext {
   outbound::ConcurrentSender& sender;
   DeliveryHistory& history;
   DeliveryMonitor& monitor;
-  // Makes the delivery task run soon. Any thread may call it, and it must not block.
+  // Makes the delivery task run soon. Any thread may call `wake`. The function must not block.
   std::function<void()> wake;
 };
 

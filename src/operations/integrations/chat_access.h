@@ -31,11 +31,13 @@ class ChatAccess {
   // Reads from the state what each attempt must send. Returns one result for each attempt, in the same order.
   [[nodiscard]] virtual std::vector<base::Result<Due>> find_due(
       const std::vector<delivery::Attempt>& attempts) = 0;
-  // Returns the members whom @here mentions in a message from `author`, or nobody if the read fails.
+  // Returns the members that an @here from `author` would mention in `conversation`. Returns an empty list if
+  // the state cannot be read.
   [[nodiscard]] virtual std::vector<chat::AccountId> online_members(chat::AccountId author,
                                                                     chat::ConversationId conversation) = 0;
 
-  // These two methods fill in the command's request key. `done` runs on any thread, and must not block.
+  // Proposes the command that posts a hook's reply. `done` runs on any thread, and must not block. Both this
+  // method and end_receiver() fill in the command's request key.
   virtual void post_reply(const chat::PostHookMessage& command, node::WriteCallback done) = 0;
   // Proposes the command that deletes a subscription or disables a hook, and does not report the result. Call
   // this method if the receiver's server reports that the URL no longer exists (for example with HTTP status

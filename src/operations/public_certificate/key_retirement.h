@@ -13,7 +13,8 @@ void retire_account(StepContext& context);
 // rotation may make it an exposed key. In both cases the cluster must revoke the certificate, and needs the
 // saved copy to do so.
 void remember_former_certificate(StepContext& context);
-// Deactivates one exposed account, or revokes one exposed certificate that has been replaced.
+// Deactivates one ACME account whose key is exposed. If there is no such account, revokes one certificate
+// that has been replaced and whose key is exposed.
 void distrust_former_keys(StepContext& context);
 
 }  // namespace parley::operations::public_certificate

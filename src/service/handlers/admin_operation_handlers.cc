@@ -114,7 +114,8 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
   }
 
   void submit() {
-    // Use an earlier deadline than the call's, so that the client receives the outcome before it times out.
+    // Give the operation an earlier deadline than the call's, so that the client receives the operation's
+    // outcome before the call times out.
     const auto now = std::chrono::steady_clock::now();
     const node::Deadline operation_deadline = now + (call_->deadline() - now) * 3 / 4;
     call_->node().run_admin_operation(

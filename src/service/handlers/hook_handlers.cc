@@ -98,7 +98,8 @@ void write_with_new_hook_secret(const auto& call, chat::HookKind kind, auto comm
   }
   chat::LinkHash salt;
   randombytes_buf(salt.bytes.data(), salt.bytes.size());
-  // The secret is derived before the write, so that a failure cannot leave a hook whose secret nobody knows.
+  // Derive the signing secret first, and only then write the hook. In the opposite order, a failure to derive
+  // the secret would leave a hook whose secret nobody knows.
   auto on_secret = [call, salt, write = std::move(write)](const base::Result<std::string>& secret) mutable {
     if (!fail_if_error(*call, secret)) {
       write(salt, *secret);

@@ -5,7 +5,8 @@
 namespace parley::service {
 namespace {
 
-// The estimated query time that one session may have in the node's read queue at once.
+// Limits the reads that one session may have in the node's read queue at once. Their estimated query times
+// may add up to this value.
 constexpr std::chrono::nanoseconds kQueryTimeInNode = std::chrono::milliseconds(4);
 
 std::size_t allowed_reads(std::chrono::nanoseconds average_query_time) {

@@ -44,7 +44,7 @@ class LogChecker {
   // The node's disk was replaced, or the node will discard its log at its next start, so its next process may
   // start with an empty log.
   void on_wiped(base::NodeId id) { current_member_.erase(id); }
-  // The member's disk was replaced by an older copy. The member counts as lost from now on.
+  // The member's disk was replaced by an older copy. From now on, is_lost() returns true for the member.
   void on_restored(const raft::Member& member) {
     on_wiped(member.id);
     before_restore_.emplace(member, disks_.at(member));

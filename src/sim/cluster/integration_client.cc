@@ -305,7 +305,8 @@ base::Result<IntegrationClient::View> IntegrationClient::read_view(chat::Reader&
   const auto bots = reader.bots({});
   const auto hooks = reader.hooks({});
   const auto devices = reader.push_devices(person_.account);
-  // Unlike push_devices(), a scan also lists a subscription that has outlived its session.
+  // A subscription must be deleted together with its session. push_devices() would hide a subscription that
+  // was wrongly left behind, so also run a scan, which lists all subscriptions.
   const auto scan = reader.scan({.after = reader.applied()});
   const auto settings = reader.integration_settings();
   const auto messages = reader.messages(

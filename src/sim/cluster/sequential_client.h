@@ -31,7 +31,8 @@ class SequentialClient {
   using OnResult = std::function<void(const chat::CommandResult&)>;
   using MakeCommand = std::function<chat::Command()>;
 
-  // `name` identifies the client in the trace, in violations and in the names of the events that it counts.
+  // `name` identifies the client in the trace and in reports of violations. It is also the prefix of the
+  // client's event counters, such as "<name>_compared".
   SequentialClient(SimulatedCluster& cluster, Rng rng, std::string name)
       : cluster_(cluster), rng_(rng), name_(std::move(name)) {}
 

@@ -109,7 +109,7 @@ class SimulatedNode {
   [[nodiscard]] const raft::Member& member() const;
   [[nodiscard]] raft::Index log_end() const;
   [[nodiscard]] raft::Index compacted_index() const;
-  // Returns the index of the durable position that this node has recorded for `other` (rule 14).
+  // Returns the durable position that this node has recorded for `other`, as a log index (rule 14).
   [[nodiscard]] raft::Index known_stored_index(const raft::Member& other) const;
   // Returns the options for opening the node's current state file, so that checkers can inspect it. Also
   // works while the node is down.

@@ -20,7 +20,7 @@ namespace {
 
 using Replacement = std::pair<std::string_view, std::string_view>;
 
-// Removes the text up to and including the first `separator` from `text`, and returns the part before it.
+// Returns the part of `text` before the first `separator`. Removes that part and the separator from `text`.
 std::string_view take_until(std::string_view& text, char separator) {
   const std::string_view part = text.substr(0, text.find(separator));
   text.remove_prefix(std::min(part.size() + 1, text.size()));

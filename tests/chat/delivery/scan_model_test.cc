@@ -141,7 +141,8 @@ class ScanModel {
     return mentions;
   }
 
-  // Makes the message quote, or reply in the thread of, a random earlier message that its sender can see.
+  // May turn `message` into a quote of a random earlier message, into a reply in the thread of such a
+  // message, or both. Picks only earlier messages that the sender of `message` can see.
   void refer_to_earlier(Sent& message, SendMessage& command) {
     std::vector<const Sent*> earlier;
     for (const Sent& other : messages_) {
@@ -224,7 +225,8 @@ class ScanModel {
     }
   }
 
-  // Changes the user's level, mute setting or followed thread for the conversation of a random message.
+  // Picks a random message, and changes one of the user's preferences: whether the user follows the message's
+  // thread, whether the message's conversation is muted, or that conversation's notification level.
   void change_preference(const testing::User& user) {
     if (messages_.empty()) {
       return;
@@ -248,7 +250,7 @@ class ScanModel {
     return level == levels_.end() ? NotificationLevel::unspecified : level->second;
   }
 
-  // Whether the account may be notified at all of a send or edit at the position `cause`.
+  // Whether a send or edit at the position `cause` is allowed to notify the account at all.
   [[nodiscard]] bool is_eligible(AccountId account, const Sent& message, std::uint64_t cause) const {
     if (message.is_retracted || message.sender->id == account ||
         level_of(account, message) == NotificationLevel::nothing) {

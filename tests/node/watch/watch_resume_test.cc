@@ -171,7 +171,7 @@ TEST_F(WatchResume, FiveThousandWatchesShareScans) {
   const std::ptrdiff_t pages = statements_with("FROM message WHERE id >");
   EXPECT_GE(pages, 6);
   EXPECT_LE(pages, 6 * 10);
-  // The only reads are the pages of the scans and the session checks, which are done in batches.
+  // There are only two kinds of reads: one for each page of a scan, and one for each batch of session checks.
   EXPECT_LE(reads_->reads(), 500U);
   RecordProperty("pages", static_cast<int>(pages));
   RecordProperty("reads", static_cast<int>(reads_->reads()));

@@ -49,7 +49,8 @@ class MessageEraser {
   [[nodiscard]] std::optional<EventRecord> finish(ConversationId conversation);
 
  private:
-  // Each of these functions returns false if a later command must continue its work.
+  // Each of these functions returns false if it could not finish, for example because the row budget ran out.
+  // A later command must then continue the work.
   [[nodiscard]] bool advance_in_lane(ErasureCursor& cursor);
   [[nodiscard]] bool erase_with_replies(MessageId id);
   [[nodiscard]] bool erase(const MessageRow& message);

@@ -36,7 +36,8 @@ class ActivityTable {
   [[nodiscard]] std::optional<ActivityRow> find(AccountId account, MessageId message, bool is_thread);
   // Returns the items of all accounts for one message or thread, in order of account id.
   [[nodiscard]] std::vector<ActivityRow> of_message(MessageId message, bool is_thread, std::size_t limit);
-  // Returns the account that has an item because `message` quotes one of the account's messages, or none.
+  // If `message` quotes another message, the author of the quoted message can have an activity item for the
+  // quote. Returns that author's account, or none if there is no such item.
   [[nodiscard]] AccountId quoted_by(MessageId message);
   // Returns the account's items whose pair (order, is_thread) is below the given pair, newest first.
   [[nodiscard]] std::vector<ActivityRow> before(AccountId account, Position order, bool is_thread,

@@ -44,7 +44,8 @@ class LoginPolicyTable {
   // Returns the number of rows deleted.
   std::size_t erase_deadline(const SessionHash& session);
 
-  // Returns when a session opened at `created_ms` must end even if it is in use. INT64_MAX means never.
+  // Returns the time at which `session`, which was opened at `created_ms`, must end even if it is in use.
+  // INT64_MAX means never.
   [[nodiscard]] std::int64_t forced_end_ms(const SessionHash& session, std::int64_t created_ms);
   // Returns the next session that must end even if it is in use, or nullopt if there is none. Uses a cache.
   [[nodiscard]] std::optional<ForcedEnd> next_forced_end();
