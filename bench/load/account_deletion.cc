@@ -74,7 +74,8 @@ bool measure_remaining_sweep(client::Client& client, load::LoadGenerator& load) 
   Clock::time_point last_progress = start;
   while (Clock::now() - last_progress < kIdleTime) {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    // Each request goes to the next node, and nodes may lag behind each other, so keep the maximum.
+    // Each call of applied() may ask a different node, and some nodes may lag. So keep the highest applied
+    // position that any node has reported.
     if (const std::uint64_t now = applied(); now > last) {
       last = now;
       last_progress = Clock::now();

@@ -147,7 +147,8 @@ bool RetryQueue::add_push(const chat::Notice& notice, bool is_online, Now now) {
 }
 
 bool RetryQueue::add_call(const chat::Notice& notice, Now now) {
-  // After a failover, a scan can find a call again that the previous leader had set aside.
+  // The queue may have this call already. After a failover, restore() adds the calls that the previous leader
+  // had set aside, and a scan can then find the same calls again.
   if (std::ranges::any_of(entries_, [&](const Entry& entry) { return entry.notice.last == notice.last; })) {
     return true;
   }

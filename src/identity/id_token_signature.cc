@@ -60,7 +60,8 @@ std::optional<SigningKey> read_signing_key(const Json& published) {
   if ((!is_rsa && type != "EC") || !is_for_signatures(published)) {
     return std::nullopt;
   }
-  // cjose receives only the public numbers, and only if both are present and well-formed.
+  // A public key consists of two numbers: `n` and `e` for RSA, or `x` and `y` for an elliptic curve. Skip the
+  // key unless both are present and well-formed. Pass no other numbers to the cjose library.
   Json jwk = {{"kty", type}, {"crv", text_member(published, "crv")}};
   for (const char* name : is_rsa ? std::array{"n", "e"} : std::array{"x", "y"}) {
     const auto number = tls::from_any_base64(text_member(published, name));

@@ -72,7 +72,8 @@ Result<Tokens> request_tokens(const ProviderHttp& http, const Provider& provider
                            {"code_verifier", attempt.code_verifier}};
   const bool uses_basic = !settings.client_secret.empty() && provider.accepts_secret_basic;
   auto response = http.send(build_token_request(provider, settings, form, uses_basic), kTokenResource);
-  // A provider such as Authelia advertises both methods, but allows each client only one of them.
+  // If the provider rejects the client secret in a Basic Authorization header, send the secret in the form
+  // instead. A provider such as Authelia advertises both ways, but allows each client only one of them.
   if (response && uses_basic && provider.accepts_secret_post && is_client_rejected(*response)) {
     response = http.send(build_token_request(provider, settings, form, /*uses_basic=*/false), kTokenResource);
   }

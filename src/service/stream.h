@@ -33,7 +33,8 @@ class Stream {
   // Sends a response, or returns false if the stream has ended. If the transport does not accept the
   // response, ends the stream with RESOURCE_EXHAUSTED and returns false.
   [[nodiscard]] bool send(std::string message);
-  // Sends a response that may be lost. It is dropped if the client is slow, and never ends the stream.
+  // Sends a response that may be lost. If the client is slow, this method drops the response. Unlike send(),
+  // it never ends the stream.
   void send_unless_backlogged(std::string message);
   [[nodiscard]] std::size_t waiting_messages();
   void finish(const base::Error& status);

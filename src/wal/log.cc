@@ -456,7 +456,8 @@ DiskResult<void> Log::start_new_segment() {
   state_->begin_batch();
   state_->needs_new_segment = true;
   state_->is_seal = true;
-  // Repeat the compaction record, because the segment that holds the newest such record is never deleted.
+  // The segment that holds the newest compaction record is never deleted. Repeat that record in the new
+  // segment, so that the segment which holds it now can be deleted.
   if (const auto& point = state_->index.compaction(); !point.index.is_none()) state_->add_compaction(point);
   return state_->store_batch(BatchKind::votes);
 }
@@ -474,7 +475,8 @@ void Log::set_peer_positions(std::vector<PeerPosition> peers) {
 
 DiskResult<std::vector<raft::Entry>> Log::read(raft::Index first, std::size_t max_size_bytes) const {
   std::vector<Extent> extents;
-  // The segment of each extent. These copies keep the files open, even if they are deleted in the meantime.
+  // The segment of each extent. Each Segment object in this list keeps its file open, so the file stays
+  // readable even if it is deleted in the meantime.
   std::vector<Segment> segments;
   {
     const std::scoped_lock guard(state_->mutex);

@@ -25,12 +25,13 @@ std::size_t size_in_json(std::string_view text) { return nlohmann::json(text).du
 // Returns valid UTF-8 that takes at most `max_bytes` in JSON, and keeps as much of `original` as possible.
 std::string shorten_for_json(std::string_view original, std::size_t max_bytes) {
   base::ensure(max_bytes >= kEllipsis.size(), "the other fields leave space for the text");
-  // Every code point takes at least one byte, so the rest of a long text need not be examined.
+  // Keep only the first `max_bytes + 1` code points. Every code point takes at least one byte, so later code
+  // points cannot fit and need not be examined.
   std::string text = base::escape_invalid_utf8(base::utf8_prefix(original, max_bytes + 1));
   if (size_in_json(text) <= max_bytes) {
     return text;
   }
-  // Use binary search to find the most code points that fit together with the ellipsis.
+  // Use binary search to find the largest number of code points that still leaves space for the ellipsis.
   std::size_t fitting = 0;
   std::size_t too_many = max_bytes;
   while (too_many - fitting > 1) {

@@ -14,7 +14,7 @@ class SigningSecret {
  public:
   // Returns a secret of 32 random bytes.
   [[nodiscard]] static SigningSecret generate();
-  // Accepts "whsec_" and the base64 of 24 to 64 bytes. The error never quotes `text`.
+  // Accepts the prefix "whsec_" followed by the base64 of 24 to 64 bytes. The error never quotes `text`.
   [[nodiscard]] static std::expected<SigningSecret, std::string> parse(std::string_view text);
 
   // Returns the form that parse() and the receivers' libraries accept.

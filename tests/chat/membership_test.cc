@@ -35,7 +35,8 @@ class Membership : public ::testing::Test {
     }
     return room;
   }
-  // Changes the account's status as the operator, who needs no principal, and runs the resulting sweeps.
+  // Changes the account's status, and runs the resulting sweeps. The command comes from the operator, so it
+  // needs no principal.
   Verdict set_standing(const testing::User& user, Standing standing) {
     const Verdict verdict =
         harness_.apply(SetStanding{harness_.new_request_key(), {}, {}, {user.name}, standing}).verdict;

@@ -1,4 +1,5 @@
-// Tests VoterTracker, with which the demo reports which nodes vote as they join, fail and lose their disks.
+// Tests VoterTracker, with which the demo reports which nodes are voters while nodes join, fail and lose
+// their disks.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

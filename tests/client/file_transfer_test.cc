@@ -41,7 +41,7 @@ TEST(FileTransfer, RepeatsAChunkThatRanOutOfTimeAndKeepsTheOrder) {
   ClientOptions options;
   options.servers = {{.host = "127.0.0.1", .port = static_cast<std::uint16_t>(port)}};
   options.timeout = std::chrono::seconds(4);
-  // The client's own retry loop makes only one attempt, because these limits exceed the timeout.
+  // The two durations below exceed `options.timeout`, so the client's own retry loop makes only one attempt.
   options.attempt_timeout = options.keepalive_interval = std::chrono::seconds(20);
   Client client(options);
   v1::File file;

@@ -91,7 +91,8 @@ class SizeCheckingReceiver final : public gateway::MessageReceiver {
   bool is_finished_ = false;
 };
 
-// Provides everything that a connection needs to run. It responds to each request with the request's body.
+// Provides everything that a connection needs to run. This server responds to each request with the request's
+// body.
 class EchoServer final : public gateway::RequestHandler, public gateway::PeerWire::Owner {
  public:
   // Passes the first half of `bytes` to a new connection as data that was already read, and sends the second

@@ -1,4 +1,5 @@
-// Tests the conditions for a node to be ready, and that gRPC's health service follows them as /readyz does.
+// Tests the conditions under which a node is ready. Also tests that gRPC's health service reports the same
+// readiness as /readyz.
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
@@ -40,7 +41,8 @@ TEST(Readiness, RequiresBeingVoterExceptInTwoNodeCluster) {
   EXPECT_TRUE(node::why_not_ready(status).empty());
   status.nodes.front().is_voter = false;
   EXPECT_EQ(node::why_not_ready(status).size(), 1U);
-  // A learner beside a single voter is ready, because it is not promoted until a third node joins.
+  // In a cluster of one voter and one learner, the learner counts as ready. It is not promoted until a third
+  // node joins, so it might otherwise never become ready.
   status.nodes.push_back({.id = base::NodeId(9)});
   EXPECT_TRUE(node::why_not_ready(status).empty());
   status.nodes.push_back({.id = base::NodeId(8), .is_voter = false});

@@ -1,4 +1,4 @@
-// Tests DurablePositions, which records how far each member's log was stored in order to detect a rollback.
+// Tests DurablePositions, which detects a rollback by recording how much of each member's log was stored.
 #include "raft/policy/durable_positions.h"
 
 #include <gtest/gtest.h>

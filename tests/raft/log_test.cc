@@ -113,7 +113,8 @@ TEST(Log, CompactsInsideAndAtEndOfTerm) {
   }
 }
 
-// Guards against a bug seen elsewhere, in which an install keeps a conflicting suffix (hashicorp/raft#697).
+// Guards against a bug that another Raft library had (hashicorp/raft#697): installing a snapshot kept the
+// entries after the snapshot's index, although the log conflicted with the snapshot.
 TEST(Log, InstallKeepsSuffixOnlyIfLogMatchesSnapshot) {
   Log agrees = log_of({1, 1, 2, 2});
   store_all(agrees);

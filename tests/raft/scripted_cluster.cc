@@ -449,7 +449,8 @@ std::string ScriptedCluster::take_messages(ScriptNode& from, Output& output) {
   return printed;
 }
 
-// Takes and prints the core's output. Queues its batch, messages and fetches, and applies committed entries.
+// Takes and prints the core's output. Queues the batch, the messages and the fetch requests from that output,
+// and applies its committed entries.
 std::string ScriptedCluster::take_output(ScriptNode& from) {
   Output output = from.core->take_output();
   if (output.empty()) return "";

@@ -49,7 +49,8 @@ TEST(Accounts, CreateAccountReturnsAnAccountAndASession) {
   EXPECT_EQ(found->as_of().cluster_id().size(), 32U);
 }
 
-// A node that is still replaying the log has a state in an old format, which cannot store addresses.
+// A node that is still replaying the log has a state in an old format, which cannot store a client's IP
+// address. A sign-up at such a node must record the address nevertheless.
 TEST(Accounts, SignUpAtALaggingNodeRecordsTheAddressInTheAuditLog) {
   Api api;
   api.node.freeze_stale_reads(true);

@@ -67,7 +67,8 @@ TEST_F(TlsTest, CertificateIsValidOnlyForItsNamesWithinCaDomain) {
   EXPECT_FALSE(CertificateAuthority::create({"https://example.org"}, now_s_));
 }
 
-// The server always presents the real CA's certificate in its chain, whichever CA signed its own certificate.
+// In this test, the server always includes the certificate of `ca_` in its chain, even when another CA has
+// signed the server's certificate.
 TEST_F(TlsTest, PresentingCaCertificateDoesNotProveBeingSignedByIt) {
   const auto is_trusted = [this](const CertificateAuthority& signer) {
     const auto node =

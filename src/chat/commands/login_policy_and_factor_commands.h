@@ -45,7 +45,8 @@ struct SecondFactor {
   std::string key;            // The encrypted TOTP secret, or the passkey's public key.
   std::string credential_id;  // Empty for an authenticator app.
   std::string web_origin;     // The origin of the web page that created the passkey.
-  // The 30-second step of the last accepted code, or the passkey's last signature count.
+  // For an authenticator app, the number of the 30-second time step to which the last accepted code belongs.
+  // For a passkey, the last signature count.
   std::uint32_t counter = 0;
 
   using Fields = FieldList<Field<1, &SecondFactor::kind>, Field<2, &SecondFactor::label>,

@@ -16,7 +16,8 @@ namespace parley::chat {
 [[nodiscard]] base::Error account_not_found(std::string_view field = "name");
 [[nodiscard]] base::Error recipient_not_found();
 [[nodiscard]] base::Error conversation_not_found();
-// A request to list messages or files specified both a peer and a conversation id.
+// A request to list messages or files specified both a conversation id and a `peer`, which is the other
+// account of a direct conversation.
 [[nodiscard]] base::Error both_peer_and_conversation();
 // The request id was already used for a request with different content. For CreateAccount, a different
 // password also counts.

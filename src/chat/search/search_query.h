@@ -28,7 +28,8 @@ struct SearchQuery {
   bool operator==(const SearchQuery&) const = default;
 };
 
-// `utc_offset_minutes` is the user's time zone. It determines when the days in before: and after: begin.
+// `utc_offset_minutes` is the user's time zone. It determines when a day begins, for the dates in the filters
+// `before:` and `after:`.
 [[nodiscard]] base::Result<SearchQuery> parse_search(std::string_view input, std::int32_t utc_offset_minutes);
 // Returns `text` without the quotation marks that parse_search() recognizes.
 [[nodiscard]] std::string without_quotation_marks(std::string_view text);

@@ -31,7 +31,8 @@ StateCopy::~StateCopy() {
 }
 
 bool StateCopy::step(int max_pages) {
-  // SQLiteCpp returns SQLITE_BUSY instead of throwing. Nothing was copied then, and the next step retries.
+  // If a database is locked, executeStep() returns SQLITE_BUSY instead of throwing. In that case it has
+  // copied nothing, and the next step tries again.
   if (backup_->executeStep(max_pages) != SQLITE_DONE) {
     write_back_new_pages();
     return false;

@@ -1,4 +1,5 @@
-// The types with which `parley` describes its commands, and the handler that implements each command.
+// The types with which `parley` describes its commands, including the type of the handler that implements a
+// command.
 #pragma once
 
 #include <any>

@@ -1,4 +1,4 @@
-// The commands activity, mark-unread, save and saved, and all subcommands of `thread`.
+// The commands `activity`, `mark-unread`, `save` and `saved`, and all subcommands of `thread`.
 #include <fmt/format.h>
 
 #include <algorithm>

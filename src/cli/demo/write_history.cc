@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::size_t kMaxViolations = 10;
 
-// Bit flags for each write, so that a write counts once per kind of violation even if several nodes show it.
+// The kinds of violation, as bit flags. Each write has a set of these flags, so that the same violation of
+// that write is reported only once, even if several nodes show the violation.
 enum Violation : std::uint8_t { lost = 1, duplicated = 2, resurrected = 4, misordered = 8 };
 
 void add_violation(Verdict& verdict, std::string description) {

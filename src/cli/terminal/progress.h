@@ -41,7 +41,8 @@ class Progress {
   void draw(long seconds);
   void clear();
 
-  // Declared first, so that signals are blocked before any thread starts. Reset by end().
+  // Declared first, because its constructor blocks signals, which must happen before any thread starts. end()
+  // destroys the handler.
   std::optional<InterruptHandler> interrupt_handler_;
   const bool on_terminal_;
   std::mutex mutex_;

@@ -73,7 +73,8 @@ class Http1Connection final : public ClientConnection,
     std::unique_ptr<StreamFeed> feed;
     bool is_download;  // A download has no deadline while it makes progress.
   };
-  // The last response is written, and the socket stays open for a while so that the client can read it.
+  // The last response has been written. The socket stays open for a while, so that the client can read that
+  // response.
   struct Lingering {
     Time deadline;
   };

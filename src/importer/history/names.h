@@ -37,7 +37,8 @@ class UniqueNames {
  private:
   std::size_t max_chars_;
   std::string fallback_;
-  // For the normalized form of each taken name, the last number that take() appended to make it unique, or 1.
+  // Each key is the normalized form of a taken name. Its value starts at 1. If the same name is wanted again,
+  // take() raises the value and uses it as the suffix, as in "deploy-2".
   std::map<std::string, std::size_t> last_suffixes_;
 };
 

@@ -77,7 +77,8 @@ std::string mattermost_text_of(const Json& post, const PostContext& context, His
   writer.add_markdown(
       text_member(member(post, "props"), "card"));  // Mattermost shows this text in a side panel.
   writer.end_paragraph();
-  // Integrations put their content into attachments in Slack's format, and often leave the text empty.
+  // Mattermost's bots and webhooks often leave the post's text empty, and put their content into
+  // `attachments`. These are not files, but blocks of formatted text in Slack's format.
   for (const Json& attachment : list_member(member(post, "props"), "attachments")) {
     webhooks::write_attachment({writer, webhooks::IdResolver()}, attachment);
   }

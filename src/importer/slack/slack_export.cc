@@ -86,7 +86,9 @@ class SlackExportReader {
     });
   }
 
-  // Adds the users with valid names first, so that "björn" cannot take the account name of a user "bjorn".
+  // Adds the users whose names are already valid account names before the others. An invalid name such as
+  // "björn" is converted to "bjorn", and must not take that name away from a user who is really called
+  // "bjorn".
   Status read_users() {
     for (const bool wants_valid_names : {true, false}) {
       for (const std::string_view list : kUserLists) {
@@ -147,7 +149,8 @@ class SlackExportReader {
     for (const Json& pin : list_member(channel, "pins")) {
       added.pinned_keys.insert(text_member(pin, "id"));
     }
-    // The folder has the conversation's name, or its id if the conversation has no name.
+    // The export keeps each conversation's messages in a folder. That folder is named after the conversation,
+    // or after the conversation's id if the conversation has no name.
     const std::string name = first_of({text_member(channel, "name"), text_member(channel, "id")});
     bool has_folder = false;
     for (const std::string& unpacked_name : possible_unpacked_names(name)) {

@@ -11,7 +11,8 @@
 
 namespace parley::importer {
 
-// Whether a file with this name is one of the lists in the top folder of a Slack export.
+// A Slack export lists its users and conversations in files in its top folder, such as users.json and
+// channels.json. Returns whether `file_name` is the name of such a list.
 [[nodiscard]] bool is_slack_list(std::string_view file_name);
 
 // `root` is the archive's folder that holds the lists.

@@ -154,7 +154,8 @@ void add_slack_content(const Json& record, const SlackFolders& folders, Message&
       attach_slack_file(file, folders, message, history.report());
     }
   }
-  // Old exports have a single `file`. A comment on the file repeats it, but must not attach it again.
+  // In an old export, a message has a single field `file` instead of the list `files`. A comment on the file
+  // has the same field. Skip such a comment here, so that the file is not attached twice.
   if (list_member(record, "files").empty() && member(record, "file").is_object() &&
       text_member(record, "subtype") != "file_comment") {
     attach_slack_file(member(record, "file"), folders, message, history.report());

@@ -84,7 +84,8 @@ class ConversationWriter {
   Status finish_part(const Placement::Part& part) {
     Status done = members_.write(part);
     if (const Conversation& conversation = context_.directory.at(id_); done && conversation.picture) {
-      // Every file needs an account as its owner, but an export does not say who uploaded a room's picture.
+      // Every file must belong to an account, but an export does not say who uploaded a room's picture. So
+      // assign the picture to one of the room's owners, or to a member if the room has no owner.
       const std::set<PersonId>& people =
           conversation.owners.empty() ? conversation.members : conversation.owners;
       if (people.empty()) {

@@ -9,7 +9,8 @@
 
 namespace parley::lab::model_checker {
 
-// Numbers its values from 0. References to the values stay valid while the table grows.
+// Assigns consecutive ids to its values, starting at 0. References to the values stay valid while the table
+// grows.
 template <class Id, class Value>
 class IdTable {
  public:

@@ -21,7 +21,8 @@ constexpr std::size_t kRemarkableMessageCount = 100;
 
 using Sentences = std::vector<std::string>;
 
-// Capitalizes the sentence, and drops its full stop if a quotation already ends it.
+// Capitalizes the sentence. Drops the final full stop if it follows a quotation that has its own closing
+// punctuation, as in “Hello!”.
 std::string polished_sentence(std::string sentence) {
   if (sentence.ends_with("?”.") || sentence.ends_with("!”.") || sentence.ends_with(".”."))
     sentence.pop_back();
@@ -227,7 +228,8 @@ class Narrator {
       sentences.emplace_back("The messages do not end, so the simulator stops the run.");
     }
     std::erase(sentences, "");
-    // Drop consecutive repetitions of a sentence, because the final reads usually all have the same result.
+    // Drop consecutive repetitions of a sentence. At the end of a run the simulator makes several final
+    // reads, which usually have the same result and would all produce the same sentence.
     sentences.erase(std::unique(sentences.begin(), sentences.end()), sentences.end());
     return sentences.empty() ? "Nothing changes before the next step." : join_sentences(sentences);
   }

@@ -133,7 +133,8 @@ class BullyReplica final : public Replica {
     end_election(sender);
   }
 
-  // A server that has just started is probably outdated, so requests wait for its first election to end.
+  // A server that has just started probably lacks recent writes, and receives them during its first election.
+  // The server therefore queues all requests until that election has ended.
   void serve(const Execute& call, const Responder& respond) {
     if (has_caught_up_) return respond(rpc::encode(rpc::Result{log_.execute(call)}));
     waiting_requests_.emplace_back(call, respond);

@@ -1,4 +1,5 @@
-// Shortens and simplifies a schedule while it keeps a property, such as breaking a promise. Thread-safe.
+// Shortens and simplifies a schedule without losing a given property, such as that the schedule breaks a
+// promise. Thread-safe.
 #pragma once
 
 #include <functional>

@@ -61,7 +61,8 @@ struct ApplyHealthChanged {
 struct StateHashComputed {
   chat::RecomputedHash state;
 };
-// The node addresses that are recorded in the state, in response to CorePorts::read_announced_addresses().
+// The response to CorePorts::read_announced_addresses(). It holds the node addresses that are recorded in the
+// state.
 struct AnnouncedAddressesRead {
   std::vector<chat::NodeAddresses> nodes;
 };

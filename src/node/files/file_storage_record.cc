@@ -15,7 +15,8 @@
 namespace parley::node {
 namespace {
 
-// Limits FileStorageRecord::inherited_folders, because looking for a missing chunk costs a request for each.
+// The maximum length of FileStorageRecord::inherited_folders. The list is limited because looking for a
+// missing chunk costs one request for each folder.
 constexpr std::size_t kMaxInheritedFolders = 8;
 
 void read_file_storage_field(std::istream& line, FileStorageRecord& record) {

@@ -21,7 +21,7 @@ class DiskQuota {
   void set_own_space(SpaceReport report) { own_ = std::move(report); }
   // Records the level that a peer reported for its own disks.
   void on_peer_report(const raft::Member& from, SpaceLevel level) { peer_levels_[from] = level; }
-  // Records the space level that a majority of the voters reaches, as determined by the leader.
+  // Records the space level of the majority, as the leader has computed it. See majority_level().
   void set_majority_level(SpaceLevel level) { last_majority_level_ = level; }
   // Forgets the peers' old reports. Until a peer reports again, the new leader assumes that the peer is at
   // the last known level of the majority.

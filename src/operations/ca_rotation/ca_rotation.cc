@@ -120,7 +120,8 @@ base::Result<RotationStatus> CaRotation::start() {
   if (begun) {
     return describe(*begun);
   }
-  // Another call may have begun a rotation meanwhile, or this call's write may have succeeded after all.
+  // begin_after() has failed, but a rotation may have begun anyway. Another call may have begun one
+  // meanwhile, or begin_after() may have stored its record although it returned an error.
   const auto latest = read_rotation(cluster_, node::ReadMode::linearizable);
   if (latest && latest->version != earlier->version) {
     return describe(*latest);

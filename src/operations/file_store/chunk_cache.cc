@@ -75,7 +75,8 @@ void ChunkCache::put(const blobs::Blob& blob) {
   next_offset_bytes_ = offset_bytes + extent_bytes;
   file_bytes_ = std::max(file_bytes_.load(), next_offset_bytes_);
   evict_range(offset_bytes, next_offset_bytes_);
-  // The lock is released for the write, because the network thread calls contains().
+  // Release the lock during the write. The network thread calls contains(), which takes the same lock, and
+  // that thread must not wait for the disk.
   lock.unlock();
   if (::pwrite(file_.fd(), bytes.data(), bytes.size(), static_cast<off_t>(offset_bytes)) !=
       std::ssize(bytes)) {

@@ -59,7 +59,7 @@ class ForkGuard {
 
   // Whether the last check found a foreign claim.
   [[nodiscard]] bool has_found_fork() const { return has_found_fork_; }
-  // Discards the result of the last check, while the cluster does not use the store.
+  // Discards the result of the last check. Call this when the cluster does not use the file store.
   void forget_fork() { has_found_fork_ = false; }
 
  private:
@@ -76,7 +76,8 @@ class ForkGuard {
     std::uint64_t highest_number = 0;  // The highest number in the record and the store.
   };
 
-  // Also updates `has_found_fork_`, and writes the record's newest claim to the store if it is missing.
+  // Lists the claims in the store, reads the cluster's record of claims, and updates `has_found_fork_`. If
+  // the store lacks the record's newest claim, also writes that claim to the store.
   [[nodiscard]] base::Result<Survey> survey_claims(const ChunkStore& store);
   [[nodiscard]] base::Result<void> make_claim(const ChunkStore& store, const Survey& survey);
   [[nodiscard]] bool has_passed(std::chrono::seconds duration, std::optional<TimePoint> since);

@@ -20,7 +20,8 @@ namespace {
 constexpr const char* kDeliveriesTopic = "deliveries";
 constexpr std::chrono::milliseconds kDeliveriesTimeout{2'000};
 constexpr std::size_t kKeptAttempts = 20;
-// This exceeds chat::kMaxHooks, so the entries that are evicted usually belong to a deleted hook.
+// The history keeps the attempts of at most this many hooks, and evicts the least recently used hook beyond
+// that. The limit exceeds chat::kMaxHooks, so an evicted hook has usually been deleted already.
 constexpr std::size_t kKeptHooks = 256;
 
 // Writes the newest deliveries to `out`, followed by the newest failure if that is not among them.
@@ -124,7 +125,8 @@ v1::ListDeliveriesResponse DeliveryHistory::collect(chat::HookId hook) {
         deliveries.push_back(std::move(delivery));
       }
     } else if (bytes || bytes.error().code != base::Code::unimplemented) {
-      // UNIMPLEMENTED is not reported, because a node of an older release has no deliveries.
+      // Report the member as unreachable, unless it responded with UNIMPLEMENTED. That error comes from a
+      // node of an older release, which has no deliveries to list.
       merged.add_unreachable_node_ids(member_id.value());
     }
   }

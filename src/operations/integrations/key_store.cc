@@ -104,7 +104,8 @@ base::Result<void> KeyStore::prepare_for_backup() {
     return stored->keys ? update_copy(*stored->keys) : base::Result<void>();
   };
   auto updated = update();
-  // Try once more if another write came first, because the leader may be writing the same restore copy.
+  // The leader may be writing the same restore copy at this moment, in which case this write can lose the
+  // compare-and-set. Try once more then, because the second attempt may find the copy up to date.
   return !updated && updated.error().reason == kRecordChanged ? update() : updated;
 }
 

@@ -44,7 +44,8 @@ void advance_commit(CoreState& state);
 // On a leader, sends all appends, snapshot offers and commit notices that are due, and starts a heartbeat
 // round if one is due for waiting reads (see LeaderReads::wants_round()). Called for each Output.
 void replicate(CoreState& state);
-// Steps down if the leader has lost its quorum, expires a leadership transfer, and sends periodic heartbeats.
+// Steps down if the leader has lost its quorum. Otherwise cancels a leadership transfer that has timed out,
+// and sends the periodic heartbeats.
 void tick_leader(CoreState& state);
 // Sends a heartbeat with a new round number to every peer. If the leader has committed an entry of its own
 // term, also assigns the waiting reads to that round.

@@ -35,7 +35,8 @@ void get_health(const CallPtr<v1::GetHealthRequest, v1::GetHealthResponse>& call
     pass_to_operations(call, &OperationsApi::get_health);
     return;
   }
-  // Use a stale read, because an admin needs the findings most when the cluster has no majority.
+  // Check the caller's session with a stale read, which works without a majority. An admin needs the findings
+  // most when the cluster has lost its majority.
   read_as_session(call, true,
                   [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf&) {
                     if (auto allowed = check_admin(reader, caller.account); !allowed) {

@@ -30,7 +30,8 @@ struct SeedFailure {
 struct RunTotals {
   // The failure with the lowest seed. Later seeds may not have been run.
   std::optional<SeedFailure> failure;
-  // The number of seeds that have passed. A child process's seeds count only once all of them have passed.
+  // The number of seeds that have passed. The seeds of a child process are added to this number only after
+  // all of them have passed.
   std::uint64_t seeds = 0;
   // The seed from which an interrupted run can continue. All lower seeds of the range have passed.
   std::uint64_t resume_seed = 0;

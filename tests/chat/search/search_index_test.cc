@@ -536,7 +536,7 @@ TEST(TermFilter, KeepsItsStoredFormat) {
   EXPECT_EQ(TermFilter(terms).bytes(), "\x0c\xa2\x73\x5d\xce\xcd");
 }
 
-// Without the terms for pairs of words, each of these searches would have to read all 1,000 messages.
+// If the index did not store pair terms, each of these searches would have to read all 1,000 messages.
 TEST_F(SearchIndexTest, PhraseOfCommonWordsReadsOnlyTheMessagesThatHaveItsPairs) {
   const MessageId id = post("the of about would");
   for (int i = 0; i < 1'000; ++i) {

@@ -7,8 +7,9 @@
 
 namespace parley::testing {
 
-// These return the log segments, or the state's database and SQLite WAL files, in a node's data folder.
+// Returns the log segments in a node's data folder.
 [[nodiscard]] std::vector<std::filesystem::path> log_files(const std::filesystem::path& data_folder);
+// Returns the state's database files in a node's data folder, including SQLite's WAL files.
 [[nodiscard]] std::vector<std::filesystem::path> state_files(const std::filesystem::path& data_folder);
 
 // Flips one bit of a random nonzero byte. Zero bytes are skipped because they are probably unused. Returns

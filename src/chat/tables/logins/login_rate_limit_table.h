@@ -39,7 +39,8 @@ class LoginRateLimitTable {
   [[nodiscard]] std::optional<std::int64_t> first_expiry_ms();
 
  private:
-  // Returns when each of the network's unexpired failed logins for `name` expires, latest first.
+  // Returns the expiry times of the failed logins for `name` from `network`, latest first. Leaves out the
+  // failed logins that have expired already.
   [[nodiscard]] std::vector<std::int64_t> expiries_ms(LoginNameKey name, const std::string& network,
                                                       std::int64_t now_ms);
 
