@@ -11,8 +11,8 @@ namespace {
 constexpr std::chrono::seconds kMinTimeToLive{1};
 constexpr std::chrono::seconds kMaxTimeToLive = std::chrono::days(28);
 constexpr std::chrono::seconds kPushTimeout{15};
-// The body of a response is never used, but a body above this limit makes the request fail. The limit is
-// therefore large enough for the error page of a proxy.
+// The body of a response is never used. The limit is still large enough for the error page of a proxy,
+// because a larger body makes the request fail unless the caller sets `discards_large_response`.
 constexpr std::size_t kMaxPushResponseBytes = std::size_t{64} << 10;
 
 std::string urgency_header(Urgency urgency) {
