@@ -24,7 +24,8 @@ class WatcherCrowd {
   // `ports` holds the nodes' HTTP ports on 127.0.0.1.
   WatcherCrowd(std::vector<std::uint16_t> ports, std::size_t connections, WatchProtocol protocol);
 
-  // Adds a watch of an account that receives the messages for `destination`. poll() opens it.
+  // Adds a watch for the account that `token` belongs to. The watch expects only messages that are addressed
+  // to `destination`, a room or a recipient. poll() opens the watch.
   void add_watcher(const std::string& token, const std::string& destination);
   // Opens added watches, reconnects after failures, and handles the sockets that become ready within a few
   // milliseconds.

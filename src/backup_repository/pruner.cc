@@ -83,7 +83,8 @@ std::vector<bool> select_kept_backups(const RetentionPolicy& policy,
   return is_kept;
 }
 
-// Marks the backups that `protection` names as kept. `backups` must be sorted newest first.
+// Sets `is_kept` for the predecessors' backups that `protection` covers. `backups` must be sorted newest
+// first.
 void keep_backups_of_predecessors(const std::vector<ListedBackup>& backups, const Ownership& ownership,
                                   PredecessorProtection protection, std::vector<bool>& is_kept) {
   if (protection == PredecessorProtection::none) {

@@ -147,7 +147,8 @@ class Watch::Impl {
   [[nodiscard]] std::uint64_t position() const { return position_.load(); }
 
  private:
-  // Publishes a stream in `stream_` for as long as this object exists, so that other threads can cancel it.
+  // While this object exists, `stream_` points to the given stream, so that other threads can cancel the
+  // stream.
   class StreamRegistration {
    public:
     StreamRegistration(Impl& watch, Stream& stream) : watch_(watch) { set(&stream); }

@@ -49,7 +49,8 @@ class ReplicaComponents {
   // Stops all components. A second call does nothing.
   void shut_down(ShutdownMode mode);
 
-  // Returns the core loop's last published status, with the current values of the other components.
+  // Returns the status that the core loop last published. Fields that come from other components, such as the
+  // applied index and the free disk space, are filled in with their current values.
   [[nodiscard]] NodeStatus status() const;
 
   // Sends the notice to this node's watch hub, and to the peers whose release supports typing notices.

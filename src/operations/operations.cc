@@ -44,7 +44,8 @@ std::size_t max_deliveries_in_flight() {
 
 IntegrationsSettings integrations_settings(
     const OperationsSettings& settings, const std::shared_ptr<tls::CertificateManager>& certificate_manager) {
-  // Reread the file for each use, as backups do, so that the key store and the backups use the same key.
+  // Reread the backup key file for each use, as backups do. The KeyStore and the backups then use the same
+  // key, even if the file changes while the node runs.
   auto read_backup_key = [path = settings.backup_key_file] {
     return backup_repository::read_backup_key(path).value_or("");
   };
@@ -131,14 +132,16 @@ class Operations::Parts final : public service::OperationsApi {
     }
     integrations_.request_stop();
     files_.request_stop();
-    // Ends the calls in which tasks and workers are blocked, so that the joins below are brief.
+    // Tasks and workers may be blocked in calls to `cluster_`. Make those calls fail first, so that the code
+    // below does not wait long for the threads to exit.
     cluster_.stop();
     health_workers_.stop();
     operator_workers_.stop();
     logins_.stop();
     integrations_.stop();
     files_.stop();
-    // The callback of a test push responds to an API call, so it must run before the Service is destroyed.
+    // Cancel the outgoing requests, and wait for their callbacks. The callback of a test push (see
+    // TestPushSender) responds to an API call, so that callback must run before the Service is destroyed.
     concurrent_sender_.shut_down();
     threads.clear();
   }
@@ -238,7 +241,8 @@ class Operations::Parts final : public service::OperationsApi {
     return restore_guard_.confirm();
   }
 
-  // Returns the findings about delivery and the file store. Both ask other nodes, so they run concurrently.
+  // Returns the findings about delivery and the file store. Both checks wait for responses from other nodes,
+  // so the two checks run concurrently.
   v1::GetHealthResponse collect_task_findings() {
     auto file_store = std::async(std::launch::async, [this] { return files_.findings(); });
     v1::GetHealthResponse response = integrations_.findings();

@@ -23,7 +23,8 @@ std::string describe_how_to_start_over(const std::string& record_path) {
          record_path;
 }
 
-// When `parley cluster join-tls` enrolls a machine, it records a member's address without a node id.
+// `parley cluster join-tls` enrolls a new machine: it fetches the cluster's CA from a member. The command
+// then writes that member's address to the membership record, without a node id.
 bool is_enrollment_entry(const base::RecordedNode& node) { return node.id.is_none(); }
 
 bool record_exists(const std::string& path) {
@@ -143,7 +144,8 @@ bool MembershipRecorder::log_reason_for_waiting() const {
   } else {
     return false;
   }
-  // A machine that was only enrolled has never had data, so it needs no advice about lost data.
+  // If `parley cluster join-tls` wrote the membership record, the machine is new and has never had data. Its
+  // operator then needs no advice about lost data.
   const bool is_rejoining = !guard_.rejoin.empty() && std::ranges::none_of(record_, is_enrollment_entry);
   spdlog::info("{} contains no data, but {} shows that this machine belongs to a cluster. {}{}",
                options_.data_folder, found_path_, is_rejoining ? kRejoinAdvice : "",

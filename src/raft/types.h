@@ -126,7 +126,8 @@ struct TermRun {
   bool operator==(const TermRun&) const = default;
 };
 
-// The decoded configuration of a configuration entry or of entry 1, with the index of that entry.
+// A decoded configuration, and the index of the log entry that holds it. That entry is either a configuration
+// entry or entry 1, which holds the cluster's first configuration.
 struct ConfigurationAt {
   Index index;
   Configuration configuration;

@@ -29,7 +29,8 @@ struct IssuedCertificate {
   // number whose highest bit is set, and that byte is included.
   std::string serial_number;
 };
-// Fails unless the chain has a certificate for the credential's key that is valid for `domain`.
+// Fails unless `credential.chain_pem` contains a certificate that matches the credential's key. That
+// certificate must also be valid for `domain`.
 [[nodiscard]] Result<IssuedCertificate> inspect_issued_certificate(const Credential& credential,
                                                                    const std::string& domain);
 

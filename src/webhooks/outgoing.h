@@ -53,7 +53,8 @@ enum class OutcomeKind : std::uint8_t {
 struct Outcome {
   OutcomeKind kind = OutcomeKind::delivered;
   std::int64_t retry_after_s = 0;  // The least wait that the receiver asked for, or 0.
-  // Describes a failure to people. It contains neither the response's body nor the URL's path.
+  // A human-readable description of the failure. It contains neither the response's body nor the URL's path.
+  // The path may hold a secret.
   std::string problem;
 };
 

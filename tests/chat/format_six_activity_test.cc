@@ -17,7 +17,8 @@ class FormatSixActivity : public testing::TeamFixture {
   FormatSixActivity() : TeamFixture({.max_rows_per_command = 6, .max_members_notified_at_once = 3}) {}
 
   void raise_format() { harness_.apply(RaiseFormat{StateFormat::sixth}); }
-  // Returns those of `events` that notify the account of activity items that a Sweep changed after a delay.
+  // Returns the `late_activity` events for `user`. Such an event reports that a Sweep has changed the user's
+  // activity items, for example for a deferred change.
   static std::vector<Event> late_events(const std::vector<SharedEvent>& events, const User& user) {
     std::vector<Event> found;
     for (const SharedEvent& event : events) {

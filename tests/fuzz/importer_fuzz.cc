@@ -33,7 +33,7 @@ void check_imported_names(const importer::Directory& directory) {
 
 void read_and_check_export(const importer::FileContents& files) {
   importer::History history;
-  // An error is a valid result, and whatever was read before the error must be valid too.
+  // read_export() may fail, but whatever it has read before the failure must still pass the checks below.
   std::ignore = importer::read_export(importer::memory_archive(files), history);
   check_imported_names(history.directory());
   std::set<std::pair<importer::ConversationId, std::string>> seen;

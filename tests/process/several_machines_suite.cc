@@ -180,7 +180,8 @@ TEST_F(SeveralMachinesSuite, PartitionedLeaderAcknowledgesNothing) {
     eve.set_wrapper(network_.command_prefix(leader));
     eve.set_servers(to_string(network_.local_addresses(leader).client));
     send_to_isolated_leader(eve, fmt::format("cut {}", round), reported);
-    // The isolated node must fail a linearizable read, but answer a stale read and report its age.
+    // The isolated node must fail a linearizable read. It must answer a stale read, and report how old the
+    // data is.
     EXPECT_EQ(eve.run({"inbox", "--timeout", "4"}).exit_code, 3);
     const auto stale = eve.run({"inbox", "--stale"});
     EXPECT_EQ(stale.exit_code, 0) << stale.err;

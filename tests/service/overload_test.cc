@@ -325,7 +325,8 @@ TEST(Overload, SessionMissingFromTheLocalStateIsLookedUpAfterAReadBarrier) {
   ASSERT_TRUE(bytes);
   v1::LogInResponse session;
   ASSERT_TRUE(session.ParseFromString(*bytes));
-  // The frozen state does not contain the new session. A stale read and a write must still succeed with it.
+  // The frozen state does not contain the new session. A stale read and a write with the session's token must
+  // still succeed.
   v1::ListMessagesRequest stale;
   stale.set_stale(true);
   EXPECT_TRUE(api.call<v1::ListMessagesResponse>(stale, "Bearer " + session.token()));

@@ -93,7 +93,7 @@ class CommandExecutor {
   [[nodiscard]] CommandResult open_session(const AccountRow& account, const SessionHash& hash,
                                            std::int64_t logged_in_ms,
                                            const std::optional<SessionDeadline>& deadline = {});
-  // Deletes a person's or a bot's account. `actor` is the account that the audit log names.
+  // Deletes a person's or a bot's account. The audit log records `actor` as the account that did this.
   void delete_account(AccountId account, AccountId actor, AuditAction action = AuditAction::deleted_account);
   // Notifies the next batch of accounts that had a direct conversation with the deleted account. Returns
   // whether all of them have now been notified.
@@ -137,7 +137,8 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const SetLoginPolicy& command);
   [[nodiscard]] CommandResult apply(const CompleteLogin& command);
   [[nodiscard]] CommandResult apply(const ApproveDeviceLogin& command);
-  // Uses up the command's code, recovery code or passkey signature, or counts a wrong code.
+  // Uses up the second factor in the command: a TOTP code, a recovery code or a passkey signature. If the
+  // TOTP code is wrong, adds one to the account's number of wrong codes instead.
   [[nodiscard]] Verdict use_second_factor(AccountId account, const CompleteLogin& command);
   [[nodiscard]] bool is_recent_login(const Principal& principal);
   // Returns the target if the caller is an admin or the operator, and the target is another person.

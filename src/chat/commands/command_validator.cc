@@ -18,7 +18,8 @@ constexpr std::size_t kMaxPasswordHashBytes = 256;
 // The limit for the case-folded form of a room name or display name. It is generous, because folding can
 // expand one character to 18.
 constexpr std::size_t kMaxKeyBytes = 4'096;
-// The limit for each key of a push subscription. The service checks the keys' exact formats.
+// The size limit for each key of a push subscription. The API handler in src/service checks the keys' exact
+// formats.
 constexpr std::size_t kMaxPushKeyBytes = 128;
 
 // Ids are positions, and must fit into SQLite's signed 64-bit integers.

@@ -35,7 +35,8 @@ std::size_t EncodedMessageCache::write(Store& store, MessageId id, AccountId vie
   entry.bytes.append(encoded).append(request_id);
   write(entry, viewer, writer);
 
-  // A message with files is never cached: the ChangeJournal does not say which messages use a changed file.
+  // A message with files is never cached. The ChangeJournal does not say which messages use a changed file,
+  // so the cache could not invalidate those messages.
   const bool has_files = message.details && !message.details->files.empty();
   if (on_miss == OnMiss::bypass || has_files) {
     return page_bytes;

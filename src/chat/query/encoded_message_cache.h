@@ -27,7 +27,8 @@ class EncodedMessageCache {
   // Whether a message that is not cached yet should be added.
   enum class OnMiss : std::uint8_t { add, bypass };
 
-  // Passes the message to `writer`, as `viewer` sees it. Returns its Message::size_bytes().
+  // Encodes the message as `viewer` sees it, and passes the result to `writer`. Returns the message's
+  // Message::size_bytes().
   std::size_t write(Store& store, MessageId id, AccountId viewer, OnMiss on_miss, MessagePageWriter& writer);
 
   // Call this when a row of the message has changed. It also invalidates the messages that quote this one.

@@ -308,7 +308,7 @@ Command& add_command_for_one_hook(Command& hook, const HookArgsPtr& args, const 
 void add_existing_hook_commands(Command& hook, const HookArgsPtr& args) {
   Command& updating =
       add_command_for_one_hook(hook, args, "set", "Change a hook's URL or description", update_hook);
-  // The footer ends with an example command line, which is incomplete without an option to change.
+  // The footer ends with an example command line. `set` needs at least one option, so add one to the example.
   updating.footer += " --url https://bot.example.org/v2/deploy";
   updating.options = {{.name = "--url",
                        .value_name = "URL",

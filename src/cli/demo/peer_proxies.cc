@@ -207,7 +207,8 @@ void PeerProxies::run(const std::stop_token& stop) {
       for (std::size_t end = 0; end < 2; ++end) {
         const int reads = link->buffers[end].is_empty() ? POLLIN : 0;
         const int writes = link->buffers[1 - end].is_empty() ? 0 : POLLOUT;
-        // Do not poll a socket that needs no event. After a hang-up, POLLHUP would make this loop spin.
+        // Do not poll a socket that needs no event. poll() reports POLLHUP even if no event was requested, so
+        // such a socket would make this loop spin after a hang-up.
         const bool waits = !cut && (reads | writes) != 0;
         fds.push_back({.fd = waits ? link->sockets[end] : -1,
                        .events = static_cast<short>(reads | writes),

@@ -1,4 +1,5 @@
-// Decides what `parley setup` does, without reading or changing anything. Thread-safe.
+// Decides what `parley setup` will do. The functions in this file use only their arguments, and neither
+// inspect nor change the machine. Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +28,8 @@ struct Plan {
   DataStep data_step = DataStep::keep;
   bool sets_data_aside = false;
   bool sets_ca_aside = false;
-  // True if a CA must be stored. It comes from the cluster in a join, and is otherwise created.
+  // True if a CA must be stored. A machine that joins a cluster stores that cluster's CA. Any other machine
+  // creates a new CA.
   bool needs_ca = false;
 
   SettingChanges changes;  // The settings whose new values differ from those in the settings file.

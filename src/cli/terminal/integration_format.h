@@ -11,7 +11,7 @@ namespace parley::cli {
 // Returns several lines: one for the bot, one for its rooms, and one for each of its tokens.
 [[nodiscard]] std::string format_bot(const v1::Bot& bot);
 [[nodiscard]] std::string format_hook(const v1::Hook& hook);
-// Returns the line that follows a hook in a list if `delivery`, its newest delivery, has failed.
+// Describes a hook's newest delivery, which must have failed. A list of hooks shows this line below the hook.
 [[nodiscard]] std::string format_last_failure(const v1::Delivery& delivery);
 [[nodiscard]] std::string format_push_device(const v1::PushDevice& device);
 [[nodiscard]] std::string format_rate_limit(const v1::RateLimit& limit);

@@ -171,7 +171,8 @@ class Download : public std::enable_shared_from_this<Download> {
   void begin_stream(ExchangeRef exchange) {
     outbox_ = open_outbox(exchange, loop_, 1, 2 * base::kChunkBytes);
     outbox_->use_budget(service_.response_budget());
-    // The connection calls this when it takes a chunk from the outbox, which is the time to read the next.
+    // The connection calls this function when it takes a chunk from the outbox. That is the time to read the
+    // next chunk.
     const auto encode_and_read_next = [self = shared_from_this()](std::string chunk) {
       if (self->remaining_bytes_ > 0) {
         self->request_chunk();

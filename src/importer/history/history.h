@@ -55,7 +55,8 @@ class History {
   [[nodiscard]] Status take_messages(const MessageVisitor& visit);
 
  private:
-  // Stores the message, or returns false if it is a copy of a stored one. May append a suffix to its key.
+  // Stores the message, or returns false if it is a copy of a stored message. If a stored message has the
+  // same key but different content, appends a suffix to `message.key` to tell the two apart.
   [[nodiscard]] Result<bool> store_unless_copy(Message& message);
   [[nodiscard]] Status merge_into_original(const Message& copy);
   [[nodiscard]] Status detach_if_thread_is_missing(Message& reply);

@@ -25,9 +25,11 @@ class MessageWriter {
   using KnownMessages = std::map<std::string, chat::ImportedItem>;  // By import key.
 
   [[nodiscard]] Status send_pending();
-  // Returns which of the pending messages, and of the messages that they refer to, were imported earlier.
+  // Looks up the pending messages and the messages that they refer to. Returns those that were imported
+  // earlier.
   [[nodiscard]] Result<KnownMessages> look_up_pending();
-  // Returns true, after counting or reporting the message, if the message must not be sent.
+  // Returns true if the message must not be sent. Such a message is counted in `known_messages` if it was
+  // imported earlier. Otherwise, the reason for skipping it is added to the import's report.
   [[nodiscard]] bool skip(const Message& message, const KnownMessages& known);
   // Adapts `message` to the part (conversation or archive) that receives it:
   // - The message may be a reply in a thread whose first message is missing from the export. The reply stays

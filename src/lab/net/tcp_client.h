@@ -1,4 +1,4 @@
-// TcpClient runs a protocol's client over TCP, and offers it as blocking calls. One thread uses it.
+// TcpClient runs a protocol's client over TCP. Its methods block, and only one thread may call them.
 #pragma once
 
 #include <functional>

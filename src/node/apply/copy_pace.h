@@ -20,13 +20,15 @@ class CopyPace {
   CopyPace(std::uint64_t state_bytes, SteadyTime now)
       : state_bytes_(state_bytes), last_step_(now), next_step_(now) {}
 
-  // Returns when the next step is due. A step forces a commit, so each uncommitted entry delays it a little.
+  // Returns when the next step is due. A step forces the apply thread to commit its open SQLite transaction,
+  // and frequent commits are slow. So each entry in that transaction postpones the step a little.
   [[nodiscard]] SteadyTime next_step(std::uint64_t uncommitted_entries) const;
   // Records that a step begins, and returns the number of pages that it should copy.
   [[nodiscard]] int begin_step(bool is_busy, std::uint64_t state_bytes, SteadyTime now);
 
  private:
-  // The state's initial size, plus the part of its growth for which steps have copied additional pages.
+  // The state's size, as far as the steps have accounted for it. When the state grows beyond this size, a
+  // step copies additional pages to keep up, and adds their size to this value.
   std::uint64_t state_bytes_;
   SteadyTime last_step_;
   SteadyTime next_step_;

@@ -116,7 +116,8 @@ std::optional<std::string> check_for_lost_log(const std::string& path,
         "disk, put it back or mount that disk. {1}",
         path, kAdvice);
   }
-  // An unsuccessful attempt to join leaves a log without entries, and the old state under another name.
+  // A node that has lost its log renames its old state and starts an empty log when it tries to join a
+  // cluster. If that attempt fails, the renamed state and the empty log remain in the folder.
   if (std::ranges::any_of(names, [](const std::string& name) { return name.contains(kLostLogSuffix); })) {
     return fmt::format(
         "{} lost its log earlier, and its current log is empty. The old state is in the files with \"{}\" in "

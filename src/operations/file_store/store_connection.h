@@ -41,7 +41,8 @@ class StoreConnection {
   // Records why the last upload failed, or empty text after a success. This is needed because probe() only
   // reads, and so would not notice that the S3 bucket is full.
   void set_upload_problem(std::string problem);
-  // Returns why the last probe failed, or else why the last upload failed if that was recent, or empty text.
+  // If the last probe failed, returns the reason. Otherwise, if the last upload failed recently, returns the
+  // reason for that failure. Returns empty text if neither is the case.
   [[nodiscard]] std::string problem() const;
 
  private:

@@ -21,7 +21,8 @@ namespace parley::operations {
 
 class DeliveryHistory {
  public:
-  // Sets the handler for the other members' requests, so construct this before the tasks start.
+  // Registers a handler with `cluster` that answers when another member calls collect(). Construct this
+  // object before the background tasks start, as ClusterAccess::set_handler() requires.
   explicit DeliveryHistory(ClusterAccess& cluster);
   DeliveryHistory(const DeliveryHistory&) = delete;
   DeliveryHistory& operator=(const DeliveryHistory&) = delete;

@@ -130,7 +130,8 @@ bool PublicCertificateTask::advance(const std::stop_token& stop) {
                                           .stop = stop};
   perform_certificate_step(due_step(state, situation), context);
   if (stop.stop_requested()) {
-    return false;  // Do not save the State, because a request that the stop cancelled is not a failure.
+    // Do not save the State. It may record a request that the stop cancelled as a failed request.
+    return false;
   }
   if (state == stored->state) {
     pause(context.wait_s);

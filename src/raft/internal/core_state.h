@@ -105,7 +105,7 @@ struct CoreState {
   Index commit;
   UnappliedEntries unapplied;
   bool fetching_for_self = false;  // A FetchRequest for the local state machine is outstanding.
-  // The earliest tick at which to retry a fetch for the local state machine that returned nothing.
+  // If a fetch for the local state machine returns no entries, the fetch is not retried before this tick.
   std::uint64_t self_fetch_not_before = 0;
   // True if delivering the entries that were fetched for the local state machine would have exceeded
   // max_unapplied_bytes. No further fetch starts until Core::applied() reports progress.

@@ -10,7 +10,8 @@ namespace parley::raft {
 namespace {
 
 constexpr std::uint32_t kMaxDoublings = 6;
-// A node forgets which peers were inactive once it has not led for this many times `gone_ticks`.
+// A node forgets which peers were inactive once it has not been the leader for
+// `kInactivityMemoryFactor * gone_ticks` ticks.
 constexpr std::uint64_t kInactivityMemoryFactor = 6;
 
 std::unexpected<PolicyRefusal> refuse(PolicyError error, std::vector<NodeId> nodes = {}) {
@@ -200,7 +201,8 @@ void MembershipPolicy::observe_peers(const Status& status, const Candidacies& ca
 // each term began counting anew, the failed voters might never be demoted, and only their demotion lets the
 // cluster tolerate such a pause again.
 void MembershipPolicy::count_inactive_ticks(const Core& core, const Status& status) {
-  // A follower cannot tell whether a peer has returned, so old counts are not trusted.
+  // Discard the counts if this node has not been the leader for a long time. As a follower, the node could
+  // not tell whether an inactive peer had returned, so the counts may be out of date.
   if (now_ - std::exchange(last_led_tick_, now_) > kInactivityMemoryFactor * limits_.gone_ticks) {
     inactive_ticks_.clear();
   }

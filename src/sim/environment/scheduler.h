@@ -25,7 +25,8 @@ class Scheduler {
   bool run_next();
 
  private:
-  // The actions are kept outside the heap, so that heap operations move only these small structs.
+  // An element of the priority queue `heap_`. The event's action is stored separately in `actions_`, so that
+  // reordering the queue moves only these small structs.
   struct Event {
     Time when;
     std::uint64_t sequence;

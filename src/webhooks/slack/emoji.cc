@@ -19,7 +19,8 @@ std::optional<std::string_view> find_in_emoji_table(std::string_view name) {
   return found != table.end() && found->name == name ? std::optional(found->emoji) : std::nullopt;
 }
 
-// Returns the length of the ":name:" at the start of `text`, whether or not the name is known, or 0.
+// Returns the length of the ":name:" at the start of `text`, or 0 if there is none. The name need not be that
+// of a known emoji.
 std::size_t shortcode_length(std::string_view text) {
   std::size_t end = 1;
   while (end < text.size() && (base::is_ascii_alphanumeric(text[end]) || is_one_of(text[end], "_+-"))) {

@@ -130,7 +130,8 @@ TEST_F(StateComparisonTest, DivergedStateIsNotUsedAfterRestart) {
     ASSERT_TRUE((*state)->mark_diverged().has_value());
   }
   cluster_.start(diverged);
-  // Check this before any comparison, because a comparison would also make the node replace its state.
+  // The restart alone must make the node give up its state. Check for the renamed file before any state
+  // comparison runs, because a comparison would have the same effect.
   ASSERT_TRUE(std::filesystem::exists(cluster_.folder(diverged) + "/state.db.given-up"));
   expect_repaired(diverged);
 }

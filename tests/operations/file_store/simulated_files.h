@@ -48,7 +48,8 @@ class SimulatedFiles final : public FileCluster, public backup_repository::Objec
         claims_(original.claims_) {}
 
   [[nodiscard]] node::FileStorageRecord record() const { return record_; }
-  // Does what `parleyd --recover-alone` does: gives the state a new cluster id, and marks it as a rehearsal.
+  // Does what `parleyd --recover-alone` does: gives the state a new cluster id, and marks the new cluster as
+  // a rehearsal.
   void become_new_cluster() {
     ++cluster_id_.bytes.front();
     record_ = node::decode_file_storage(node::encode_file_storage(record_), cluster_id_);

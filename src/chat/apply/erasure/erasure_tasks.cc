@@ -88,7 +88,8 @@ bool ErasureTasks::erase_direct_messages(Task& task) {
     if (next.empty()) {
       return true;
     }
-    // Each step starts at the first lane, because a direct message can change its lane between two steps.
+    // Each step of the task starts again at the conversation's first lane. A direct message can move to
+    // another lane between two steps, so a cursor saved by the previous step could miss the message.
     if (ErasureCursor cursor{next.front().conversation}; !erase_messages(kEraseAllMessages, cursor)) {
       break;
     }
@@ -107,7 +108,8 @@ bool ErasureTasks::erase_messages_in_rooms(const Task& task) {
     cursor = {store_.erasures.next_room(cursor.conversation)};
     if (cursor.conversation.is_none()) {
       store_.erasures.erase_cursor(account);
-      // The files go last, because deleting a file costs one event for each message that still uses it.
+      // Deleting a file costs one event for each message that still uses the file. The account's files are
+      // therefore deleted only now, after its messages have been erased.
       store_.tasks.put({TaskKind::delete_all_files, task.subject, position_.value(), task.actor});
       return true;
     }

@@ -11,7 +11,7 @@ namespace parley::chat {
 namespace {
 
 constexpr std::size_t kCandidatesPerQuery = 8;
-// Reading a row is cheaper than changing one, so this many reads count as one row of the budget.
+// Reading a row is cheaper than changing one, so reading this many rows costs only one row of the budget.
 constexpr std::size_t kReadsPerBudgetRow = 4;
 
 }  // namespace
@@ -115,7 +115,9 @@ bool MessageEraser::retract(const MessageRow& message) {
     charge(1);
     return true;
   }
-  // A retraction needs an event of its own, and a command can record only one event.
+  // A command can record only one event, and a retraction needs an event of its own. If this command has
+  // already erased or changed messages, its event must report those changes. The retraction is then left to a
+  // later command.
   if (!erased_.empty() || !changed_.empty() || !erase_mentions_and_reactions(message)) {
     return false;
   }
@@ -133,7 +135,7 @@ bool MessageEraser::erase_mentions_and_reactions(const MessageRow& message) {
   if (!details) {
     return true;
   }
-  // A deferred change can still create rows for the message, so wait until Sweeps have applied it.
+  // A deferred change can still create rows for the message, so wait until Sweeps have applied that change.
   if (store_.deferred_changes.has_change_of(id)) {
     return false;
   }

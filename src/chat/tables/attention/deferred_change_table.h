@@ -16,7 +16,8 @@ namespace parley::chat {
 // The part of a room's members that a change concerns. The numbers are stored in the state.
 enum class ChangeAudience : std::uint8_t {
   followers = 1,      // The followers of the thread in which the message is a new reply.
-  individuals = 2,    // The accounts that the old or new version quotes, or mentions by name or with @here.
+  individuals = 2,    // The accounts that the message quotes, or mentions by name or with @here, either
+                      // before or after the change.
   everyone_else = 3,  // The remaining members, if @all was added or removed.
 };
 
@@ -37,7 +38,7 @@ struct DeferredChange {
 
 struct ItemPace {
   std::int64_t second = 0;  // The second of cluster time that `spent` refers to.
-  // How many items commands have charged to the item budget in that second. May exceed the budget.
+  // The number of activity items that were charged to the item budget in that second. May exceed the budget.
   std::size_t spent = 0;
   RoomId last_room;  // The room of the deferred change that a Sweep worked on last.
 };
