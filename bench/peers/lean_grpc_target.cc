@@ -61,7 +61,8 @@ class LeanGrpcTarget final : public Target {
       connection.send();
       sockets_.push_back(connection.poll_request());
     }
-    // Do not block in poll() if results are queued. A connection that fails in send() queues its errors.
+    // If a connection failed in send() above, its gRPC calls have ended, and their errors are now queued in
+    // `results_`. Do not block in poll() in that case.
     const int timeout_ms = results_.empty() ? static_cast<int>(timeout.count()) : 0;
     if (::poll(sockets_.data(), sockets_.size(), timeout_ms) <= 0) {
       return;

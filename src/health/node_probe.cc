@@ -67,7 +67,7 @@ std::optional<NodeReport> probe_node(const NodeAddresses& addresses, const std::
   }
   parse_readiness(http_client::get(address, "/readyz", deadline).value_or(""), report);
   const std::string node_cluster_id = base::find_metric_label(metrics, "parley_cluster_info");
-  // Releases before 0.1.3 lack this metric, so its absence says nothing about the node's data.
+  // Releases before 0.1.3 lack this metric, so a missing metric does not mean that the node has no cluster.
   report.has_no_cluster =
       node_cluster_id.empty() && base::has_labelled_metric(metrics, "parley_cluster_info");
   report.is_in_other_cluster =

@@ -14,7 +14,7 @@ namespace parley::identity {
 struct CborMap {
   using Label = std::variant<std::int64_t, std::string>;
 
-  // Values of other types are skipped, because Parley's passkey checks need none of them.
+  // Only the values that are integers or byte strings are kept. Parley's passkey checks need no other types.
   std::map<Label, std::int64_t> integers;
   std::map<Label, std::string> byte_strings;
   std::size_t encoded_bytes = 0;

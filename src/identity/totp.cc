@@ -72,7 +72,9 @@ std::optional<std::uint64_t> match_totp(std::string_view secret, std::string_vie
   initialize_liboath();
   const std::string code = normalize_typed_code(typed_code);
   const std::int64_t current = unix_ms / kTotpStepMs;
-  // If two steps have the same code, returning the later step keeps the code from being accepted twice.
+  // Try the latest step first, because two steps can have the same code. The caller accepts a code only if
+  // its step is later than the last accepted step. If this function returned the earlier of the two steps,
+  // the same code could be accepted again for the later step.
   for (const std::int64_t step : {current + 1, current, current - 1}) {
     if (step >= 0 && is_code_of_step(secret, code, static_cast<std::uint64_t>(step))) {
       return step;

@@ -1,4 +1,5 @@
-// Resolves a host name for one request, in a way that the request's timeout or a stop can interrupt.
+// Resolves a host name for one request. The wait for the result ends early if the request times out or is
+// cancelled.
 #pragma once
 
 #include <chrono>

@@ -120,7 +120,8 @@ TEST_F(MattermostTest, PostOfAWebhookBelongsToABotAndKeepsTheKeyOfTheWebhooksCre
   EXPECT_EQ(messages_.at(0).key, "1:ann");
 }
 
-// Earlier releases attributed these posts to ann. A repeated import must find them under the same keys.
+// Earlier releases attributed a webhook's posts to the webhook's creator, here ann, and built their import
+// keys from that name. The keys must stay the same, so that a repeated import recognizes the posts.
 TEST_F(MattermostTest, KeyOfAWebhooksPostInASharedMillisecondDoesNotDependOnTheBot) {
   ASSERT_EQ(read_records(post(R"("create_at": 1, "message": "a")") +
                          post(R"("create_at": 1, "message": "b", "props": {"from_webhook": "true"})")),

@@ -345,7 +345,8 @@ class PowerFailsAtOne : public PowerFails {
     })) << "not all nodes are healthy voters";
   }
 
-  // The lagging nodes are followers, so that the write does not have to wait for an election.
+  // Chooses two followers as the lagging nodes, which the test isolates before it sends a write. If the test
+  // isolated the leader, that write would have to wait for an election.
   [[nodiscard]] Roles choose_roles(bool is_victim_leader) {
     wait_until_all_are_voters();
     const int leader = cluster_.wait_for_leader();

@@ -91,7 +91,8 @@ TEST_F(LogOnDisk, CannotBeOpenedWhileAnotherMachineHoldsTheLock) {
 
 TEST_F(LogOnDisk, IsPrivateToItsOwnerAndCannotBeOpenedTwice) {
   ::umask(0);
-  // A background thread would rename its temporary file while this test lists the folder.
+  // Turn off the background thread that creates segments. That thread could rename a temporary file while
+  // this test lists the folder.
   const auto opened = open({.seed = 4, .preallocates_in_thread = false});
   struct ::stat file_status{};
   ASSERT_EQ(::stat(folder().c_str(), &file_status), 0);
@@ -225,7 +226,7 @@ TEST(Log, F_no_space_for_preallocated_segment_is_retried) {
 // descriptors.
 class DescriptorLimitedFileSystem final : public FileSystem {
  public:
-  // The first `creates` calls of create() succeed, the next one fails, and all later ones succeed.
+  // `creates` is the number of times that create() succeeds before it fails once. All later calls succeed.
   DescriptorLimitedFileSystem(FileSystem& files, int creates) : files_(files), creates_left_(creates) {}
   // While `is_exhausted` is true, every sync of a folder fails.
   void set_exhausted(bool is_exhausted) { is_exhausted_ = is_exhausted; }

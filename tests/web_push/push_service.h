@@ -36,7 +36,8 @@ class PushService {
   // Creates a subscription that accepts pushes of up to `max_bytes` from the owner of `vapid_public_key`.
   [[nodiscard]] BrowserSubscription subscribe(const std::string& vapid_public_key,
                                               std::size_t max_bytes = 4'096);
-  // Makes the service answer the next valid push to `endpoint` in this way. The status 0 means no response.
+  // Makes the service respond to the next valid push to `endpoint` with `status` and `headers`. If `status`
+  // is 0, the service does not respond to that push.
   void set_next_response(const std::string& endpoint, unsigned status, const outbound::Headers& headers = {});
   // Returns an array of all pushes to `endpoint`, oldest first.
   [[nodiscard]] nlohmann::json pushes(const std::string& endpoint);

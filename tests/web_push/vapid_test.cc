@@ -1,4 +1,5 @@
-// Tests VAPID keys, contacts and the cache of tokens. interop_test.cc verifies the signatures.
+// Tests VAPID keys, the sender's contact address and the cache of tokens. interop_test.cc verifies the
+// signatures.
 #include "web_push/vapid.h"
 
 #include <gmock/gmock.h>

@@ -21,7 +21,8 @@ namespace parley::backup_repository {
 struct Descriptor {
   bool is_encrypted = false;
   std::array<std::uint8_t, 16> repository_id{};  // Random. Also the salt of the key derivation.
-  // Derived from the secret. Comparing it shows whether the operator has supplied the wrong secret.
+  // Derived from the secret. ObjectCodec::unlock() derives this value again from the secret that the operator
+  // has supplied. If the two values differ, the supplied secret is wrong.
   std::array<std::uint8_t, 16> key_check{};
   bool operator==(const Descriptor&) const = default;
 };

@@ -1,4 +1,5 @@
-// Parses the settings that address a part of an S3 bucket. Errors are messages for the operator.
+// Parses the settings that identify a location in S3: the bucket and prefix, the endpoint, and the region.
+// Errors are messages for the operator.
 #pragma once
 
 #include <expected>

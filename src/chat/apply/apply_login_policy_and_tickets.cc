@@ -8,7 +8,8 @@ namespace parley::chat {
 bool CommandExecutor::is_recent_login(const Principal& principal) {
   const auto session = store_.sessions.find(principal.session);
   const auto device = store_.access.device(principal.session);
-  // Check the wall time too, because cluster time can fall behind when an idle cluster changes its leader.
+  // Cluster time can fall behind when an idle cluster changes its leader, and an old login would then look
+  // recent. Therefore check the wall time too.
   return session && now_ms() - session->created_ms < kLoginWindow_ms &&
          (!device || wall_unix_ms() - device->at_unix_ms < kLoginWindow_ms);
 }

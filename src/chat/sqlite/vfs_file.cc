@@ -18,7 +18,8 @@ std::size_t aligned_elements_for(int size_bytes) {
 
 VfsFile::VfsFile(const sqlite3_vfs& vfs, std::string path)
     : path_(std::move(path)), file_storage_(aligned_elements_for(vfs.szOsFile)) {
-  // End the name with two NULs, because a VFS may look for URI parameters after the first one.
+  // A VFS may look for URI parameters after the NUL that ends the name, so the name must end with two NULs.
+  // Add one here, and std::string supplies the other.
   path_.push_back('\0');
 }
 

@@ -20,7 +20,8 @@ class AuditTable {
   // Returns up to `limit` entries before `position`, newest first. With `admins_only`, returns only the
   // entries in the category for admin actions.
   [[nodiscard]] std::vector<AuditEntry> before(Position position, bool admins_only, std::size_t limit);
-  // Returns the accounts to which `action` was done at a position in (after, until].
+  // Finds the entries with this `action` whose position is in (after, until]. Returns their subjects, which
+  // are the accounts to which the action was done.
   [[nodiscard]] std::vector<AccountId> subjects_between(AuditAction action, Position after, Position until);
   // Examines the `limit` entries that follow position `after`, and clears the address and the device in the
   // account's entries. An entry is the account's if the account is its actor, or is the subject of an entry

@@ -33,7 +33,7 @@ class LaneCache {
 
  private:
   static constexpr std::size_t kMaxIdsPerLane = 64;  // Enough for a page of the default size.
-  // Listing a direct conversation typically caches eight lanes, so this is enough for about 1,000 of them.
+  // Enough for about 1,000 direct conversations, because listing one typically caches eight lanes.
   static constexpr std::size_t kLanesPerGeneration = 8'192;
 
   struct Key {

@@ -1,4 +1,5 @@
-// The `import` command: adds the history in an export from Slack, Mattermost or Parley to the chat.
+// The `import` command. It reads an export from Slack, Mattermost or Parley, and adds the exported history to
+// the chat.
 #include <fmt/format.h>
 
 #include <cstdlib>

@@ -45,7 +45,8 @@ class PeerProxies final : public PeerNetwork {
   void heal(int node) override;
 
  private:
-  // The buffer for one direction of a link. The source socket is read only while the buffer is empty.
+  // The buffer for one direction of a link. The proxy reads from the source socket only while the buffer is
+  // empty.
   struct Buffer {
     std::string bytes;
     std::size_t sent_bytes = 0;

@@ -77,7 +77,8 @@ std::string import_counts_text(const importer::Counts& counts) {
   return text;
 }
 
-// Returns one line for the finding, and one for each of its most frequent subjects.
+// Returns the text for one finding of the import report. The first line gives the reason and the total count.
+// Each further line names one of the most frequently affected subjects, such as a room or an emoji.
 std::string import_finding_text(importer::Reason reason, const importer::Report::Finding& finding) {
   constexpr std::size_t kShownSubjects = 5;
   std::multimap<std::uint64_t, std::string_view, std::greater<>> by_count;

@@ -209,7 +209,8 @@ importer::Result<importer::RetentionPeriods> NodeDestination::retention_periods(
   importer::RetentionPeriods periods;
   v1::GetRetentionRequest request;
   for (bool has_more = true; has_more; has_more = !request.page_token().empty()) {
-    // Parley 0.6 lacks this method and keeps all messages, which is what an empty response means.
+    // Parley 0.6 lacks GetRetention, and keeps all messages forever. For such a node, call() returns the
+    // empty response that is passed here. An empty response also means that all messages are kept.
     const auto page = call<v1::GetRetentionResponse>(request, v1::GetRetentionResponse());
     if (!page) {
       return std::unexpected(page.error());

@@ -48,7 +48,8 @@ struct PeerContext {
   // always rejected, because such a peer is a new node, which would not have the new CA. In all other cases
   // `handler` decides.
   [[nodiscard]] std::expected<void, std::string> admit(const node::Hello& peer) const;
-  // These log a line unless it is in `logged_lines`, which is cleared when it grows too large.
+  // The next two methods log a line, unless that line is already in `logged_lines`. That set is cleared when
+  // it grows too large, so a line can be logged again later.
   void warn_once(const std::string& message) { log_once({.text = message}); }
   void log_once(const PeerLogLine& line);
   // Returns the log line for a Hello that this node has rejected.

@@ -41,7 +41,9 @@ class PeerLinks {
   // Queues a message. Returns false if no link to the peer is up, or if the link's queue is full.
   // Thread-safe.
   [[nodiscard]] bool send(base::NodeId to, node::PeerMessage message);
-  // Returns the peers that have queued messages for which the network thread has not been woken. Thread-safe.
+  // Returns the peers for which messages are queued. The caller must then make the network thread call
+  // send_queued() for these peers. A peer is not returned again until its queue has been emptied.
+  // Thread-safe.
   [[nodiscard]] std::vector<base::NodeId> peers_to_wake();
 
  private:

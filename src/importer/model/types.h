@@ -61,7 +61,8 @@ struct Conversation {
   std::set<PersonId> owners;    // A subset of `members`.
   std::set<PersonId> departed;  // The `members` of a group who have left it.
   bool hides_past = false;
-  // In a room that hides its past, each listed member sees only the messages with a higher Message::sequence.
+  // For a room that hides its past, maps a member to a sequence number. That member sees only the messages
+  // whose Message::sequence is higher than this number.
   std::map<PersonId, std::int64_t> visible_after;
   std::optional<File> picture;
   // True if the source chat identifies the conversation only by its people. `key` then consists of a prefix

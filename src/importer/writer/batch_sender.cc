@@ -30,7 +30,9 @@ Status BatchSender::send(std::vector<chat::Command> commands) {
     if (Status answered = await_first_attempt(in_flight_.front()); !answered) {
       return answered;
     }
-    // After a refusal, finish both earlier batches first. The new batch would otherwise be refused too.
+    // If the oldest batch still has commands, one of its messages was refused. The cluster then refuses all
+    // later messages too, including those of the new batch. Therefore finish both batches that are in flight
+    // before sending the new batch.
     if (in_flight_.front().commands.empty()) {
       in_flight_.pop_front();
     } else if (Status finished = finish(); !finished) {

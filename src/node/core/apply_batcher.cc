@@ -42,7 +42,8 @@ ReturnedWrites ApplyBatcher::discard_entries() {
   return returned;
 }
 
-// A follower may delay applying entries while no writer, read or watch needs them. Larger batches cost less.
+// A follower may delay applying entries while no client is waiting for them through a write, a read or a
+// watch. The delay collects the entries into larger batches, which cost less per entry to apply.
 bool ApplyBatcher::may_defer(const LogStatus& status, SteadyTime now) const {
   const bool follows = status.leader && !status.is_leader && !status.is_candidate;
   return follows && !has_writer_ && batch_.ready.empty() && !batch_.change &&

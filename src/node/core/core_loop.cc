@@ -466,7 +466,9 @@ void CoreLoop::process_log_output() {
   bool is_settled = false;
   while (!is_settled) {
     LogOutput output = log_.take_output(now_);
-    // A status change can release waiting requests, which produces more output. Handle it in this iteration.
+    // A status change can release waiting requests, and those requests make the log produce more output.
+    // Repeat this `while` loop in that case, so that the new output does not wait for the next iteration of
+    // the core loop.
     is_settled = !output.status_changed;
     if (output.status_changed) {
       on_log_status_changed();

@@ -142,7 +142,7 @@ void BlobThread::put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) {
 
 void BlobThread::get(const base::BlobHash& hash, Deadline deadline, blobs::GetDone done) {
   with_blob_permit(get_permits_, std::move(done), [this, &hash, deadline](blobs::GetDone respond) {
-    // Read the blob on a pool thread. Only a missing or damaged blob is passed on to the blob thread.
+    // Read the blob on a pool thread. If the blob is missing or damaged, pass the request to the blob thread.
     BlobDiskPool::Job job = [this, hash, deadline, respond = std::move(respond)]() mutable {
       if (auto data = blob_files_.read(hash); data && !data->empty()) {
         respond(*std::move(data));

@@ -1,4 +1,5 @@
-// Lets a thread that may block wait for the callback of one of the node's asynchronous methods.
+// Waits for the callback of one of the node's asynchronous methods. Use this only on a thread that is allowed
+// to block.
 #pragma once
 
 #include <condition_variable>

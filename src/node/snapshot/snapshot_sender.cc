@@ -61,7 +61,8 @@ void SnapshotSender::create_snapshot(const raft::Core& core, SteadyTime now) {
   }
   const std::uint64_t id = next_id_++;
   if (ports_.copy_state(id, file_name(id))) {
-    // The snapshot's position is not known yet, but it cannot be before the log's current compaction point.
+    // The log must keep the entries after the snapshot's position. That position is not known yet, but it
+    // cannot be before the log's current compaction point. Therefore keep all entries after that point.
     snapshot_ = Creating{.id = id, .after = core.compaction().index, .waiting = {}};
   }
 }

@@ -8,7 +8,8 @@
 namespace parley::node {
 namespace {
 
-// Enough for the full windows of eight receivers, which is all other nodes of the largest cluster.
+// The largest cluster has nine nodes, so a sender has at most eight receivers. This limit lets each receiver
+// request the maximum number of pieces at once.
 constexpr std::size_t kMaxQueuedSnapshotJobs = 8 * DownloadWindow::kMaxPieces;
 
 }  // namespace

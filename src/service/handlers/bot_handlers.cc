@@ -60,7 +60,7 @@ void fill_bot(const chat::Bot& bot, v1::Bot& out) {
   }
 }
 
-// Generates a token's secret, and returns it to the caller. The log stores only the secret's hash.
+// Generates a token's secret, and sends the secret in the response. The log stores only the secret's hash.
 void issue_bot_token(const auto& call, chat::SetBotToken command) {
   const auto token = new_token(call->node());
   if (fail_if_error(*call, token)) {

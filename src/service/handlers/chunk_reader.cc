@@ -72,7 +72,8 @@ void ChunkReader::start_reads(const Wake& wake) {
     hashes_.clear();
   }
   while (next_offset_bytes_ < end_offset_bytes_ && chunks_.size() < kMaxBufferedChunks && !is_looking_up_) {
-    // The chunk that the caller waits for needs no permit, so that every download makes progress.
+    // If the caller is already waiting for this chunk, read the chunk without a permit. Every download thus
+    // makes progress, even when all permits are taken.
     auto permit =
         is_awaited_ && chunks_.empty() ? node::Permit() : node::Permit::try_acquire(read_.read_ahead_permits);
     if (!permit) {

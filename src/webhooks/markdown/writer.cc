@@ -20,7 +20,8 @@ namespace {
 
 constexpr std::string_view kNoticeSeparator = "\n\n";
 constexpr std::size_t kNoticeBytes = kNoticeSeparator.size() + kCutNotice.size();
-// Overlong text is cut at the end of a line or word, if that is at most this many bytes before the limit.
+// Overlong text is cut at the end of a line or word, if such an end lies within this many bytes before the
+// size limit.
 constexpr std::size_t kBoundarySearchBytes = 500;
 constexpr std::string_view kShortestFence = "```";
 

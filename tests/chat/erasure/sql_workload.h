@@ -22,7 +22,8 @@ inline void exercise_erasure(ChatHarness& harness, const User& admin, const User
                               .reply_to = quoted,
                               .thread = place});
   }
-  // A further room makes the erasure take several steps, so that it also stores its cursor.
+  // With another room, erasing the account takes several steps. Between the steps, the erasure stores a
+  // cursor that records its progress, so the workload also covers the SQL statement that stores the cursor.
   harness.apply_as<CreateRoom>(admin, NormalizedName{"later", "later"});
   harness.apply_as<SetRetention>(admin, Origin{}, room, 1U);
   harness.apply_as<EraseAccount>(admin, Origin{}, AccountRef{leaver.name}, true);

@@ -14,7 +14,8 @@ namespace parley::chat {
 
 class ErasureTasks {
  public:
-  // `budget` is the number of rows that the command at `position` may still touch. The step reduces it.
+  // `budget` is the number of rows that the command at `position` may still touch. advance() reduces
+  // `budget`.
   ErasureTasks(Store& store, const FormatLimits& limits, Position position, std::size_t& budget)
       : store_(store), limits_(limits), position_(position), budget_(budget) {}
 
