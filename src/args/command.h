@@ -60,7 +60,8 @@ struct Command {
   std::vector<Option> options;  // The subcommands accept these options too.
   std::vector<Argument> arguments;
   std::list<Command> subcommands;  // If not empty, the user must name one of them.
-  // A program with many subcommands can attach each one's implementation here. This layer ignores it.
+  // A program with many subcommands can store this command's implementation here. The code in src/args
+  // ignores this field.
   std::any handler;
   std::string group;  // The heading under which the parent's help lists this command. May be empty.
 

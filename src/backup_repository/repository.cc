@@ -294,7 +294,8 @@ Result<bool> Repository::is_full_check_requested(const base::ClusterId& origin) 
 }
 
 Result<void> Repository::clear_full_check_request(const base::ClusterId& origin) const {
-  // If the backups cannot be listed, another chat may still need the marker, so keep it.
+  // The list of backups shows which chats use this repository. If listing fails, keep the marker, because
+  // another chat may still have to do its full check.
   const auto backups = list_backups();
   const std::string marker =
       store_->get(kFullCheckMarkerName, stop_).value_or(kFullCheckMarkerText) + checked_line(origin);

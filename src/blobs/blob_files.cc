@@ -35,7 +35,9 @@ wal::DiskResult<void> write_and_rename(wal::FileSystem& files, const std::string
   return done;
 }
 
-// Whether a write failed because a crash has left a temporary file (EEXIST) or a folder is missing (ENOENT).
+// Returns true if a write failed for one of these two reasons:
+// - A temporary file was left behind by a crash (EEXIST).
+// - A folder is missing (ENOENT).
 bool is_worth_a_retry(const wal::DiskResult<void>& done) {
   return !done && (done.error().errno_value == EEXIST || done.error().errno_value == ENOENT);
 }

@@ -86,7 +86,8 @@ class RetryQueue {
     chat::Notice notice;
     // For a push, the end of its read wait. For a call that is set aside, the end of its own backoff.
     std::int64_t not_before_ms = 0;
-    // The number of times that the hook refused this call, plus any other failures since it was set aside.
+    // The number of failed attempts at this call. Until the call is set aside, only refusals by the hook
+    // (Outcome::message_refused) are counted. Afterwards, every failure is counted.
     std::uint32_t failures = 0;
     bool is_set_aside = false;
     bool is_in_flight = false;

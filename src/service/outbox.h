@@ -96,7 +96,8 @@ class Outbox : public ReplyStream {
 
   // The result of next(). If neither `message` nor `end` is set, the transport waits for the next wake-up.
   struct Next {
-    // The response holds a share of the response budget, so keep it until its bytes have been written.
+    // The response holds a share of the response budget until it is destroyed. Keep the response until its
+    // bytes have been written, so that those bytes still count against the budget.
     std::optional<EncodedResponse> message;
     // If use_encoder() was called, this holds the bytes to write, and the bytes in `message` are empty.
     Encoded encoded;
@@ -128,7 +129,8 @@ class Outbox : public ReplyStream {
     return end_status_ != nullptr;
   }
 
-  // Returns true if the stream was ended with RESOURCE_EXHAUSTED, as it is if its client reads too slowly.
+  // Returns true if the stream was ended with RESOURCE_EXHAUSTED. That happens if the stream's client reads
+  // too slowly.
   [[nodiscard]] bool is_cut_off() {
     const std::scoped_lock lock(mutex_);
     return end_status_ && end_status_->code == base::Code::resource_exhausted;

@@ -63,7 +63,8 @@ class Child {
       environment.push_back(variable.data());
     }
     for (char** variable = environ; *variable != nullptr; ++variable) {
-      // Omit the inherited values, because a shell that wraps the program would prefer the last duplicate.
+      // Copy the inherited variables, except for the two that are set above. Those would otherwise appear
+      // twice, and a shell that wraps the program would use the later value, which is the inherited one.
       const std::string_view inherited = *variable;
       if (!inherited.starts_with("XDG_CONFIG_HOME=") && !inherited.starts_with("TZ=")) {
         environment.push_back(*variable);

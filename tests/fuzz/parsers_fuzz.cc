@@ -162,7 +162,8 @@ std::optional<UnpackedBackup> unpack_backup(std::string_view bytes) {
   return unpacked;
 }
 
-// Packs the missing blobs last, because the unpacker does not report where they were.
+// A backup marks each missing blob with an empty blob. This function puts those empty blobs last, because the
+// unpacker does not report where they were in the original backup.
 std::string pack_backup(const UnpackedBackup& unpacked) {
   backup::Packer packer(unpacked.contents);
   std::string bytes = packer.pack(unpacked.state);

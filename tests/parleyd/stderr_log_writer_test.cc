@@ -100,7 +100,8 @@ TEST(StderrLogWriter, LimitsQueuedBytes) {
                                                 .max_lines = 100,
                                                 .max_bytes = max_bytes,
                                                 .format_dropped_line = format_report});
-  // The report of an oversized line blocks the writer thread, so all later lines belong to one batch.
+  // The writer drops this oversized line, and tries to write a report about the drop. That write blocks the
+  // writer thread, because the pipe is full. All later lines therefore queue up in one batch.
   writer.push(std::string(max_bytes + 1, 'x'));
   ASSERT_TRUE(testing::wait_until([&] { return has_reported->load(); }));
   for (int number = 0; number < 8; ++number) {

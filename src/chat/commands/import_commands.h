@@ -285,7 +285,8 @@ struct ImportChunk {
   bool operator==(const ImportChunk&) const = default;
 };
 
-// Gives an account or a room a picture, unless it has one or an import gave it one before.
+// Sets the picture of an account or a room. Does nothing if that account or room already has a picture, or
+// has received a picture from an import before.
 struct ImportPicture {
   static constexpr std::uint32_t kNumber = 68;
   static constexpr StateFormat kSinceFormat = StateFormat::eighth;

@@ -55,7 +55,7 @@ struct LinkHash {
 
 struct Link {
   LinkId id;
-  // The name of the account whose password the link resets. Empty for an invitation.
+  // For a password reset link, the name of the account whose password will be reset. Empty for an invitation.
   std::string reset_account_name;
   std::string created_by;  // Empty if the operator created the link.
   std::int64_t expires_at_unix_ms = 0;

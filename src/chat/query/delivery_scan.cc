@@ -110,7 +110,7 @@ class NoticeCollector {
   [[nodiscard]] const std::vector<Member>& subscribed_members(RoomId room);
   // Returns those of `accounts` that are members of the room and have a subscription, each of them once.
   [[nodiscard]] std::vector<Member> subscribed_among(RoomId room, std::vector<AccountId> accounts);
-  // Returns the subscribed members whom the message may address, or who may follow its thread.
+  // Returns the subscribed members who might be addressees of the message or followers of its thread.
   [[nodiscard]] std::vector<Member> candidates_for(const MessageFacts& message);
 
   Store& store_;
@@ -180,7 +180,9 @@ NoticeCollector::RoomScan& NoticeCollector::room_scan(RoomId room) {
   const auto [found, is_new] = rooms_.try_emplace(room);
   std::vector<Member>& members = found->second.wanting_all;
   if (is_new) {
-    // In a group, which is small, a member who has chosen no level is notified of all messages too.
+    // In a group, a member who has chosen no notification level is also notified of all messages. The query
+    // for the level "all" would miss such a member, so load all subscribed members instead. That is cheap,
+    // because a group is small.
     const auto stored = store_.rooms.find(room);
     members = stored && stored->is_group() ? subscribed_members(room)
                                            : store_.delivery.subscribed_members_with_level_all(room);

@@ -77,7 +77,8 @@ class SearchShards {
   MessageId purge(MessageId first);
   // Whether add_missing_filter() has work left. Shards lack filters if an older Parley release wrote them.
   [[nodiscard]] bool lacks_filters() const { return !awaiting_filter_.empty(); }
-  // Builds the filter of at most one shard, the newest first. Requires lacks_filters().
+  // Takes the newest shard that is waiting for a filter, and builds its filter. Builds nothing if a purge has
+  // replaced that shard, or if the shard is dirty. Requires lacks_filters().
   void add_missing_filter();
   // Stores the shards' sizes and dirty flags. Call it before each commit.
   void save();

@@ -215,7 +215,8 @@ StoredResultTable::StoredResultTable(SQLite::Database& db, RowHashHints& hints)
 
 namespace {
 
-// `recent_id_suffixes_` is cleared once it holds this many ids. Its false positive rate is then about 6%.
+// The Bloom filter `recent_id_suffixes_` is cleared once it holds this many ids. With this many ids, its
+// false positive rate is about 6%.
 constexpr std::size_t kMaxRecentIds = 4'096;
 
 std::size_t id_suffix(const base::RequestId& id) { return std::size_t{id.bytes[14]} << 8U | id.bytes[15]; }

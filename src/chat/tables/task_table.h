@@ -25,7 +25,7 @@ enum class TaskKind : std::uint8_t {
 
   // The following kinds exist from state format 5 on.
 
-  // Records an event about a room's new owner, who was appointed when its last owner left.
+  // When a room's last owner leaves, a new owner is appointed. This task records the event for that change.
   announce_owner = 6,
   join_pending_rooms = 7,  // Adds new accounts to the default rooms and to the rooms of their invitations.
   fill_default_room = 8,   // Adds all accounts to a new default room.

@@ -23,7 +23,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kRestartPollInterval{500};
 constexpr std::chrono::milliseconds kRestartProbeTimeout{2'000};
-// The node itself waits up to 2 seconds for its peers, so a shorter limit would hide their state.
+// The node waits up to 2 seconds for its peers before it responds. This timeout must be longer than that
+// wait. Otherwise, the call would time out before the node could report the state of its peers.
 constexpr std::chrono::milliseconds kRestartCallTimeout{8'000};
 
 struct MayRestartArgs {

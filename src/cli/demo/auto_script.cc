@@ -5,7 +5,8 @@
 namespace parley::demo {
 namespace {
 
-// The script continues this long after its pause even if the cluster has not become stable.
+// After its pause, the script waits at most this long for the cluster to become stable. It then continues
+// anyway.
 constexpr std::chrono::seconds kMaxWaitForStability{60};
 constexpr std::chrono::seconds kSkipAfter{10};
 

@@ -166,7 +166,8 @@ base::Result<Machine> inspect_machine(const Request& request) {
   }
   if (path_exists(tls::ca_certificate_file(paths.tls)) || path_exists(paths.tls + "/authority.key")) {
     const auto ca = tls::load_ca(paths.tls);
-    // An unusable CA gets a placeholder that matches no real fingerprint, so the plan never keeps that CA.
+    // An unusable CA gets a placeholder instead of a fingerprint. The placeholder is not empty, so it shows
+    // that the machine has a CA. It matches no real fingerprint, so the setup plan never keeps that CA.
     machine.ca_fingerprint = ca ? ca->fingerprint() : "unusable";
     if (!ca && !request.starts_over) {
       return refusal("AUTHORITY",

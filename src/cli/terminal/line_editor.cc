@@ -28,7 +28,8 @@ LineEditor*& current_editor() {
   return editor;
 }
 
-// Handles Enter. The input line is erased from the screen, because the caller prints its result instead.
+// Handles Enter. The input line is erased from the screen, because the code that uses the LineEditor prints
+// the result of that line instead.
 int on_enter(int count, int key) {
   current_editor()->capture_line(rl_line_buffer);
   // Clear the line with rl_delete_text(), which readline can undo. If the line was recalled from the history,

@@ -52,7 +52,8 @@ struct Response {
   Fields trailers;                  // Sent after the body, over HTTP/2 only.
   bool has_browser_headers = true;  // Adds the Date and browser security headers. False for native gRPC.
   bool close = false;               // Closes an HTTP/1.1 connection after this response.
-  // Counts `body` against the budget for unread responses. Empty if the body has not been charged yet.
+  // The charge for `body` against the response budget, which limits the memory of responses that clients have
+  // not read yet. Empty if the body has not been charged yet.
   service::ResponseCharge charge;
   std::optional<std::uint64_t> streamed_bytes;  // The length of a streamed body, if known in advance.
 

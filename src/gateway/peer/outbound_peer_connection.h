@@ -78,7 +78,8 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   std::unique_ptr<Socket> connecting_;  // The socket, until `wire_` is created and takes it over.
   std::shared_ptr<PeerWire> wire_;
   bool uses_grpc_ = false;  // True if the peer turned out to run release 0.1.1 or 0.1.2.
-  // Whether this attempt uses TLS. If this node allows plaintext, it uses TLS only when the peer requires it.
+  // Whether this attempt uses TLS. If this node allows plaintext, the attempt starts without TLS, and
+  // switches to TLS only if the peer requires it.
   bool uses_tls_;
   bool is_established_ = false;
   // True if this node's Hello has changed since the handshake sent it. The peer acts on the Hello that it

@@ -365,8 +365,9 @@ void Http1Connection::write_stream() {
 }
 
 void Http1Connection::end_stream() {
-  state_ =
-      Handling{};  // Leaving the Streaming state destroys its StreamFeed. The caller sets the next state.
+  // Leave the Streaming state, which destroys its StreamFeed. Handling is only a placeholder until the caller
+  // sets the next state.
+  state_ = Handling{};
   context_.open_streams -= 1;
 }
 

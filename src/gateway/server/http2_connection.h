@@ -54,8 +54,9 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   // output to the socket. If more stream tasks of this connection are queued, schedules one write after them
   // instead. A write may close the connection and its streams.
   void flush_after_wake();
-  // Schedules the data of a stream behind that of ordinary calls, whatever priority the client requested.
   enum class BulkKind : std::uint8_t { large_response, download };
+  // Lowers a stream's priority, so that the data of ordinary calls is sent first. Ignores the priority that
+  // the client requested.
   void deprioritize(std::int32_t stream_id, BulkKind kind);
   // Returns the last time at which any of the connection's streams made progress with its data. The check for
   // a stalled stream uses this time, so that a stream which merely waits behind other streams does not count
@@ -72,7 +73,8 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   void begin_session();
   void sample_progress(Time now);
   [[nodiscard]] bool is_unresponsive(Time now) const;
-  // Processes the bytes, in several tasks if they take long, and then waits for more.
+  // Processes `bytes`, and then waits for more input. If processing takes too long, the remaining bytes are
+  // left to a later task of the event loop.
   void process_input(std::string_view bytes);
   void wait_readable();
   void on_readable();
@@ -96,7 +98,8 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   service::ResponseCharge out_charge_;  // Charges `out_` to the response budget while the socket is full.
   std::array<bool, 2> is_flush_scheduled_{};  // Indexed by TaskKind.
   bool is_waiting_writable_ = false;
-  // True once the session is over and the socket stays open only so that the client can read the rest.
+  // True once the HTTP/2 session is over. The socket then stays open only so that the client can read the
+  // output that has already been written.
   bool is_lingering_ = false;
   bool has_client_settings_ = false;
   SendProgress progress_;

@@ -77,7 +77,8 @@ void IncomingHooks::shut_down() {
   retry_waiting_posts();
 }
 
-// The service converts the payload on the calling thread, so the call is made on a worker.
+// Calls the service from a worker thread. The service converts the payload on the thread that calls it, and
+// that conversion would otherwise hold up the network thread.
 void IncomingHooks::attempt(const PostPtr& post) {
   // This object may be used only on the network thread, where `on_finished` runs. `on_reply` and
   // `call_service` can run on other threads, so they do not capture the object.

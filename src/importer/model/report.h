@@ -75,7 +75,8 @@ class Report {
 
   struct Finding {
     std::uint64_t count = 0;
-    // The count for each of the first kMaxSubjects subjects. Further subjects count only in `count`.
+    // A separate count for each of the first kMaxSubjects subjects. Further subjects are included only in the
+    // total, `count`.
     std::map<std::string, std::uint64_t> subjects;
   };
 

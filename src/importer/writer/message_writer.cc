@@ -235,7 +235,8 @@ Result<std::vector<chat::FileId>> MessageWriter::copy_files(Message& message) {
 }
 
 Result<chat::ImportMessage> MessageWriter::to_command(Message message, const KnownMessages& known) {
-  // The files are copied first, so that a failure of the very first download leaves no conversation locked.
+  // The conversation is locked below, for its first message. The files are copied before that, so that the
+  // conversation is not left locked if a download for that first message fails.
   auto files = copy_files(message);
   if (!files) {
     return std::unexpected(files.error());

@@ -31,7 +31,8 @@ class MessageTable {
   // Returns the union of `set` and `message`.
   [[nodiscard]] MessageSetId with(MessageSetId set, MessageId message);
   [[nodiscard]] bool includes(MessageSetId superset, MessageSetId subset) const;
-  // Returns a Bloom filter of the set. A superset's signature has all the bits of a subset's.
+  // Returns the set's signature, which is a Bloom filter of its messages. If set A includes set B, every bit
+  // of B's signature is also set in A's signature.
   [[nodiscard]] std::uint32_t signature(MessageSetId set) const { return sets_[set].signature; }
   [[nodiscard]] bool has_timeout_now(MessageSetId set) const { return sets_[set].has_timeout_now; }
 

@@ -11,7 +11,8 @@ namespace parley::lab {
 // Returns the protocols that the lab compares: "bully", "write-to-all" and "raft".
 [[nodiscard]] std::span<const Protocol> all_protocols();
 
-// Returns those protocols followed by the variants, which run only on request: "bully-latest-commit".
+// Returns the protocols of all_protocols(), followed by the variants. A variant is a modified protocol that
+// runs only on request. The only variant is "bully-latest-commit".
 [[nodiscard]] std::span<const Protocol> all_protocols_and_variants();
 
 // Returns the protocol or variant with this name, or nullptr.

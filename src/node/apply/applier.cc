@@ -169,7 +169,7 @@ void Applier::fail_state(const chat::StateError& error, bool needs_snapshot) {
   // if SQLite has rolled them back.
   flush_results();
   state_.reset();
-  // Count no entry as safely in the state any more, because the file may be replaced before it is reopened.
+  // The state file may be replaced before it is reopened, so no entry is certain to be in that file any more.
   progress_.synced.store(0, std::memory_order_release);
   is_replaying_ = false;
   transaction_started_at_.reset();

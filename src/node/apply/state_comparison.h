@@ -69,7 +69,8 @@ class StateComparison {
     SteadyTime started_at;
     SteadyTime next_send_at;
     std::chrono::milliseconds send_interval{1000};
-    // The differing nodes that the last log line named, so that the same line is not logged again.
+    // The nodes that were last logged as having a different state. This keeps the same line from being logged
+    // again.
     std::vector<base::NodeId> logged_nodes;
   };
   struct VerifyOperation {

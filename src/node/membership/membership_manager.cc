@@ -587,7 +587,8 @@ std::map<base::NodeId, std::string> MembershipManager::non_members_to_dial() con
   }
   if (log_.core().role() == raft::Role::leader) {
     for (const auto& [id, non_member] : non_members_) {
-      // The address that the operator gave takes precedence, because the id may now belong to a new machine.
+      // If the operator is adding a node with this id, try_emplace() keeps the operator's address and ignores
+      // the address in the Hello. The reason is that the id may now belong to a new machine.
       if (!has_live_member(id)) {
         addresses.try_emplace(id, non_member.hello.peer_address);
       }

@@ -76,7 +76,8 @@ class PeerHandler {
 class Transport {
  public:
   virtual ~Transport() = default;
-  // Starts connecting and calling `handler`. The transport introduces this node to its peers with `hello`.
+  // Starts connecting to peers. From now on, the transport may call `handler`. The transport introduces this
+  // node to its peers with `hello`.
   virtual void start(Hello hello, PeerHandler& handler) = 0;
   // Waits for running handler calls to finish, and makes no further ones. A handler must not call stop().
   virtual void stop() = 0;

@@ -219,7 +219,8 @@ FileMover::Step FileMover::copy_next_chunks(View view) {
 base::Result<void> FileMover::copy_out(const ChunkStore& store, const base::ReferencedBlob& chunk,
                                        base::Position position) {
   const auto local = cluster_.get_from_nodes(chunk.hash);
-  // After a recovery, the chunk may exist only in the folder of the original cluster.
+  // If this cluster was recovered from another cluster, the chunk may exist only in that cluster's folder in
+  // the file store. store.get() also looks in such inherited folders.
   const auto data = local ? local : store.get(chunk.hash);
   if (data) {
     return store.put({chunk.hash, *data}, position);
@@ -235,7 +236,9 @@ base::Result<void> FileMover::copy_out(const ChunkStore& store, const base::Refe
   if (local.error().code != base::Code::data_loss) {
     return std::unexpected(local.error());
   }
-  // The move must not end without this chunk, because the operator might then delete its last copy.
+  // The move must not end without this chunk. A last copy may still exist elsewhere, for example in the file
+  // store of the cluster from which this cluster was recovered. If the move ended, the operator might delete
+  // that copy.
   return std::unexpected(move_error(
       fmt::format("no node has a good copy of file {}; upload it again or delete it, or, if this cluster was "
                   "recovered, set file-store as it was in the original cluster",

@@ -96,7 +96,9 @@ class KeyStore final : public Task {
   const web_push::Contact contact_;
   const SecretRecords secrets_;
   std::mutex cache_mutex_;
-  Stored cached_;  // Guarded by cache_mutex_. It lets all requests share the keys and their VAPID tokens.
+  // This cache lets all requests share the keys, and the VAPID tokens that were signed with those keys.
+  // Guarded by cache_mutex_.
+  Stored cached_;
   std::mutex copy_mutex_;
   OpenedCopy opened_copy_;  // Guarded by copy_mutex_.
   std::string last_warning_;

@@ -36,7 +36,8 @@ class Installer {
   ClusterAccess& cluster_;
   const SecretRecords& secrets_;
   tls::CertificateManager& certificate_manager_;
-  // Held during the whole refresh, so that an older read cannot overwrite what a newer one installed.
+  // Held during the whole of refresh(). Otherwise, a thread that has read an older version of the record
+  // could overwrite what another thread has installed from a newer version.
   std::mutex mutex_;
   VersionedState installed_;
 };

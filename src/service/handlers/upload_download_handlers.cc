@@ -116,7 +116,8 @@ void write_chunk(const auto& call) {
   record_chunk(call, blob.hash, false, [call, blob](const chat::CommandResult&) { store_chunk(call, blob); });
 }
 
-// Completes the call, after listing the files that contain a chunk which some node could not find anywhere.
+// Lists the lost files in the response, and completes the call. A file is lost if a node reports that it
+// could not find one of the file's chunks anywhere.
 void respond_with_lost_files(const VerifyFilesCall& call, const blobs::ScrubReports& reports) {
   std::vector<base::BlobHash> lost;
   for (const auto& [id, report] : reports) {

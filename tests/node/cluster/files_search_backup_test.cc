@@ -133,7 +133,7 @@ class FilesTest : public ::testing::Test {
         [&](auto done) { cluster_.node(id).back_up(std::make_shared<CheckedBackup>(std::move(done))); });
   }
 
-  // Returns whether every node reports that it should have `count` blobs, and that none of them is missing.
+  // Returns whether every node reports that it should have `count` blobs, and that no blob is missing.
   bool do_all_nodes_have_blobs(std::uint64_t count) {
     const base::Position position = write(1, cluster_.message(anna_, anna_, "now"));
     const auto reports = retry_until_ok<blobs::ScrubReports>(

@@ -116,7 +116,8 @@ TEST_F(Membership, NodeRestoredFromOldCopyWipesItselfAndRejoins) {
   EXPECT_EQ(cluster_.inbox(restored, ReadMode::linearizable, anna_).size(), 45U);
 }
 
-// Moving a folder to another disk replaces every file with a copy, but the copy is not outdated.
+// Moving a data folder to another disk replaces every file with a copy. This copy is up to date, so the node
+// must not be treated as if its log had been rolled back.
 TEST_F(Membership, NodeWhoseFolderWasMovedStillVotes) {
   send(20);
   cluster_.wait_until_caught_up();

@@ -24,7 +24,9 @@ enum class Anomaly : std::uint8_t {
   reordered,   // The positions contradict real time, or a node's inbox is in the wrong order.
   // A node has a message that the recorded operations do not explain, or one with the wrong read state.
   diverged,
-  misread,  // A response differs from the one that executing all operations in position order gives.
+  // A response differs from the expected one. The checker finds the expected response by executing all
+  // operations in position order.
+  misread,
   count,
 };
 
