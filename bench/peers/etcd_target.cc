@@ -37,7 +37,8 @@ class Puts final : public Workload {
   etcdserverpb::PutRequest request_;
 };
 
-// Each client reads all its own keys. A Range is linearizable unless the request says otherwise.
+// Each client reads all its own keys with etcd's Range method. These reads are linearizable, because that is
+// the method's default.
 class RangeReads final : public Workload {
  public:
   [[nodiscard]] std::string method() const override { return "/etcdserverpb.KV/Range"; }

@@ -18,7 +18,8 @@
 
 namespace parley::bench {
 
-// The state of one client's call. The client uses it for every call, so that the buffers are reused.
+// The state of a client's current call. Each client uses the same GrpcCall object for all its calls, so that
+// the buffers are reused.
 struct GrpcCall final : Http2Call {
   using OnEnded = std::function<void(const GrpcCall&)>;
 

@@ -16,7 +16,8 @@ namespace parley::acme {
 [[nodiscard]] std::optional<RenewalWindow> parse_renewal_window(std::string_view body);
 [[nodiscard]] std::optional<Problem> parse_problem(std::string_view body);
 
-// These functions return the payloads of requests. An empty `email` or `replaced_id` means none.
+// These functions return the payloads of requests. If `email` is empty, the payload has no contact address.
+// If `replaced_id` is empty, the order names no certificate that it replaces.
 [[nodiscard]] std::string new_account_payload(const std::string& email);
 [[nodiscard]] std::string contact_payload(const std::string& email);
 [[nodiscard]] std::string new_order_payload(const std::string& domain, const std::string& replaced_id);

@@ -1,4 +1,5 @@
-// A file of a web page that the build embeds in a program. cmake/embed_web_app.mjs generates the constants.
+// EmbeddedFile is a file of a web page that the build embeds in a program. cmake/embed_web_app.mjs generates
+// an EmbeddedFile constant for each such file.
 #pragma once
 
 #include <string_view>

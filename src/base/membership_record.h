@@ -16,7 +16,8 @@
 namespace parley::base {
 
 struct RecordedNode {
-  NodeId id;  // Not set if this machine has only redeemed a join token at that node, and has not joined yet.
+  // Not set if this machine has only redeemed a join token at `peer_address`, and has not joined yet.
+  NodeId id;
   Address peer_address;
   bool operator==(const RecordedNode&) const = default;
 };

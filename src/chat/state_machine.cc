@@ -454,7 +454,8 @@ StateResult<bool> StateMachine::checkpoint_if_due() {
   return state_->run_or_roll_back([&] {
     State& state = *state_;
     const std::uint64_t limit = state.options.checkpoint_wal_size_bytes;
-    // SQLite's WAL gets this large if the disk cannot keep up, or if a reader holds an old read snapshot.
+    // SQLite's WAL grows to several times `limit` if the disk cannot keep up, or if a reader holds an old
+    // read snapshot.
     const bool must_shrink = state.wal_exceeds(limit * kBlockingCheckpointFactor, 0) &&
                              state.wal_exceeds(limit, state.waited_at_frames);
     if (state.background_checkpoint && !must_shrink && !is_background_checkpoint_done()) {
@@ -471,7 +472,8 @@ StateResult<bool> StateMachine::checkpoint_if_due() {
       return false;
     }
     if (must_shrink) {
-      // The wait may be unsuccessful, so do not wait again until the WAL has grown by another `limit` bytes.
+      // This checkpoint waits for readers to finish, but a slow reader may outlast the wait. Record the WAL's
+      // size, so that the next such wait happens only after the WAL has grown by another `limit` bytes.
       state.waited_at_frames = state.wal_frames;
       return state.checkpoint(SQLITE_CHECKPOINT_TRUNCATE, kLongReaderWait_ms);
     }
@@ -488,7 +490,9 @@ StateResult<bool> StateMachine::clear_some_pages(std::uint32_t max_pages) {
     if (next && !state_->background_checkpoint) {
       const auto has_more = ChecksumVfs::clear_stored_pages(*state_->db->getHandle(), *next, max_pages);
       if (!has_more) {
-        // A failed sync may also have lost pages of an unfinished checkpoint, so the file must be reopened.
+        // clear_stored_pages() syncs the state file, and the error may come from that sync. A failed sync may
+        // also lose pages that an unfinished checkpoint has written to the file. So treat the error as fatal,
+        // which means that the file must be reopened.
         state_->fatal_error = {
             .what = std::string("cannot purge the state: ") + sqlite3_errstr(has_more.error()),
             .is_disk_full = has_more.error() == SQLITE_FULL};
@@ -611,7 +615,8 @@ bool StateMachine::has_sweep_work() const {
 bool StateMachine::has_urgent_sweep_work() const {
   return state_
       ->query_or_defer_error([&] {
-        // Deleted content must leave the state and the search index in time, even under constant load.
+        // Erasing counts as urgent, because constant load must not hold up the removal of deleted content
+        // from the state and the search index.
         return state_->store.tasks.has_urgent() || state_->store.tasks.is_erasing() ||
                !state_->store.deferred_changes.is_empty();
       })

@@ -75,7 +75,8 @@ class Connection {
   // host name last resolved to. Does not block.
   [[nodiscard]] TransportPtr transport() const;
   [[nodiscard]] TransportPtr current_transport() const;
-  // Returns the current transport, after replacing it if its target is not `target`.
+  // Returns a transport to `target`. If the current transport has a different target, a new transport
+  // replaces it.
   [[nodiscard]] TransportPtr transport_to(const std::string& target) const;
 
   const base::Address address_;

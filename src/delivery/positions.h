@@ -17,7 +17,8 @@ namespace parley::delivery {
 // A receiver's *delivery position* says that everything that was due to the receiver up to that position has
 // been delivered, skipped or dropped, except for the calls in `set_aside`.
 struct Positions {
-  // With both lists at these limits, the encoding still fits into one cluster record.
+  // The maximum sizes of the lists `lagging` and `set_aside`. Even if both lists are full, the encoded struct
+  // fits into one cluster record.
   static constexpr std::size_t kMaxLagging = 2'500;
   static constexpr std::size_t kMaxSetAside = 800;
 

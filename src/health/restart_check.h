@@ -29,7 +29,8 @@ struct RestartSituation {
 struct RestartVerdict {
   // The reasons why the node must not restart now. The node may restart if the list is empty.
   std::vector<std::string> obstacles;
-  // The node is one of at most two voters, so every restart interrupts the chat, and waiting does not help.
+  // True if the node is one of at most two voters. The cluster has no majority without this node, so every
+  // restart interrupts the chat, and waiting does not help.
   bool interrupts_chat = false;
 };
 

@@ -26,7 +26,8 @@ struct FlowConfig {
   // Limits for one AppendRequest. An entry that exceeds the size limit is sent alone.
   std::size_t max_append_size_bytes = 512 * 1024;
   std::size_t max_append_entries = 1024;
-  // The leader sends a peer no further entries while its unacknowledged appends have reached either limit.
+  // Limits for the appends that one peer has not acknowledged yet. While either limit is reached, the leader
+  // sends that peer no further entries.
   std::size_t max_inflight_appends = 64;
   std::size_t max_inflight_bytes = 8 * 1024 * 1024;
   // Core::propose() returns `overloaded` if the leader's uncommitted entries would exceed this size. An entry

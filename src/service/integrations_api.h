@@ -30,7 +30,8 @@ class IntegrationsApi {
   // Replies with the public VAPID key in base64url. This method and the next create the cluster's keys if
   // they do not exist yet, and fail with KEYS_UNREADABLE if the keys cannot be decrypted.
   virtual void get_push_key(node::Deadline deadline, Reply<std::string> reply) = 0;
-  // Replies with the "whsec_" secret that signs the calls of the hook whose `Hook::secret` is `salt`.
+  // Replies with a hook's signing secret, as text that begins with "whsec_". The signing secret is derived
+  // from the root key and `salt`. Pass the hook's `Hook::secret` field as `salt`.
   virtual void get_signing_secret(const chat::LinkHash& salt, node::Deadline deadline,
                                   Reply<std::string> reply) = 0;
 

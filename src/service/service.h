@@ -120,7 +120,8 @@ struct ServiceOptions {
   // How often a session that is in use is checked for whether it needs renewal.
   std::chrono::milliseconds session_check_interval = std::chrono::hours(1);
   ResponseObserver on_response;  // Optional. Used for metrics.
-  // Serves OperationsService, and must outlive the Service. If null, those methods are unimplemented.
+  // Serves OperationsService, and must outlive the Service. If null, the methods of OperationsService are
+  // unimplemented.
   OperationsApi* operations = nullptr;
   // Must outlive the Service. If null, the methods that need keys or outgoing requests are unimplemented.
   IntegrationsApi* integrations = nullptr;
@@ -174,7 +175,8 @@ class Service {
 
  private:
   std::shared_ptr<State> state_;
-  // The node passes forwarded calls to this handler for as long as the Service keeps it alive.
+  // Handles the calls that peers forward to this node. The node holds only a weak pointer to the handler, so
+  // the node stops using the handler once the Service is destroyed.
   std::shared_ptr<node::ApiHandler> forwarded_call_handler_;
 };
 

@@ -37,7 +37,8 @@ class Context {
                                                  const std::string& other_ca_pem = {});
   // For a client that verifies the server's certificate against the CAs in `trust`.
   [[nodiscard]] static Context for_client(const Trust& trust);
-  // For a client that accepts any certificate, because it sends no secret or checks the certificate itself.
+  // For a client that accepts any certificate. Such a client must either send no secret, or check the
+  // server's certificate itself.
   [[nodiscard]] static Context for_unverified_client();
   // For a new machine that redeems a join token. The caller must check the server's certificate itself.
   [[nodiscard]] static Context for_join();

@@ -69,7 +69,8 @@ class ChatHarness {
   // Fills in the command's content digest, appends the command to the log and applies it. Its events are
   // appended to `events`. Aborts if the state machine returns an error.
   CommandResult apply(const Command& command);
-  // Appends and applies a copy of the command at position `entry`, as when a forwarded write is resent.
+  // Copies the command that the log has at position `entry`, appends the copy to the log, and applies the
+  // copy. This imitates a forwarded write that is resent.
   CommandResult apply_again(std::size_t entry);
   // Like apply(), but returns an error of the state machine instead of aborting.
   StateResult<AppliedCommand> try_apply(const Command& command);
@@ -100,7 +101,8 @@ class ChatHarness {
 
   // Commits, and returns dump() of the state.
   [[nodiscard]] std::string dump_state(const std::vector<std::string>& excluded_tables = {});
-  // Commits, and returns the reader in a new read snapshot. Any earlier snapshot of the reader ends.
+  // Commits, starts a new read snapshot on the harness's Reader, and returns that Reader. This ends the
+  // snapshot from any earlier call.
   [[nodiscard]] Reader& read();
   [[nodiscard]] std::vector<MessageId> message_ids(const User& user, MessageQuery query = {});
   [[nodiscard]] std::vector<Message> messages(const User& user, MessageQuery query = {});

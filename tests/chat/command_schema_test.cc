@@ -19,7 +19,8 @@ namespace {
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 
-// Returns the name that command.proto uses for a struct or member. Released names there never change.
+// Returns the name that command.proto uses for a C++ struct or member. Some names differ, because a name in
+// command.proto never changes once it is released.
 std::string name_in_proto(const std::string& name) {
   static const std::map<std::string, std::string> kOlderNames = {
       {"AccountRef", "Whom"},     {"FileMetadata", "FileLabel"}, {"NormalizedName", "FoldedName"},

@@ -105,7 +105,8 @@ TEST_F(PeerTransportRotation, RefusesADialledNonMemberInBothDirections) {
   a_.peer->transport->set_peers(
       {{.id = base::NodeId(3), .addresses = {added.peer->address()}, .is_member = false}});
   RecordingHandler& recorder = added.peer->recorder;
-  // Node 1 dials a second time only after it has rejected the Hello with which node 3 responded.
+  // Node 1 dials a second time only after it has rejected the Hello with which node 3 responded. So if node 3
+  // has received two Hellos, node 1 has rejected node 3.
   ASSERT_TRUE(wait_until([&] {
     const bool is_accepted = a_.peer->recorder.is_up(3);
     const std::scoped_lock lock(recorder.mutex);

@@ -92,7 +92,8 @@ TEST(CostSuite, FileChunkStaysWithinAllocationAndSyscallBudget) {
   print_cost("writing a chunk", per_write);
   print_cost("reading a chunk", per_read);
   print_cost("one chunk of a download", per_downloaded_chunk);
-  // The counts include the node's background work, so the limits leave a margin for a busy machine.
+  // The counts include the node's background work. On a busy machine a measurement takes longer and includes
+  // more of that work, so the limits leave a margin.
   EXPECT_LT(per_write.allocations, 900);
   EXPECT_LT(per_write.file_calls, 12);
   EXPECT_LT(per_write.folder_syncs, kMaxFolderSyncsPerBlob);
@@ -114,7 +115,8 @@ TEST(CostSuite, ReplicatedChunkStaysWithinAllocationAndSyscallBudget) {
   });
   for (const auto& [is_leader, per_chunk] : costs) {
     print_cost(is_leader ? "a chunk at the leader" : "a chunk at a follower", per_chunk);
-    // The counts include the heartbeats during an upload, so the limits leave a margin for a busy machine.
+    // The counts include the heartbeats during an upload. On a busy machine an upload takes longer and
+    // includes more heartbeats, so the limits leave a margin.
     EXPECT_LT(per_chunk.allocations, is_leader ? 1100 : 600);
     EXPECT_LT(per_chunk.socket_calls, is_leader ? 120 : 70);
     EXPECT_LT(per_chunk.file_calls, 8);

@@ -299,7 +299,8 @@ const DialectParam kGrpc{"Grpc", "m", grpc_api};
 const DialectParam kConnectJson{"ConnectJson", "j", connect_json_api};
 const DialectParam kConnectProto{"ConnectProto", "p", connect_proto_api};
 
-// The default run covers each dialect and each role at least once. The remaining combinations are long tests.
+// The default run covers each dialect and each kind of entry node (leader or follower) at least once. The
+// remaining combinations are long tests.
 INSTANTIATE_TEST_SUITE_P(Api, MainSuite,
                          ::testing::Values(std::tuple(kGrpc, EntryNode::leader),
                                            std::tuple(kConnectJson, EntryNode::follower),

@@ -271,7 +271,8 @@ class RetrySuite : public ::testing::Test {
     return cluster_.status(node).value_or(v1::GetStatusResponse()).applied_index();
   }
 
-  // Retries every write at every node, and expects the result that `first` has under the write's name.
+  // Retries every write at every node, and expects the same result as the first time. The map `first` holds
+  // those original results, by the name of the write.
   void expect_first_results(const std::vector<Write>& writes,
                             const std::map<std::string, std::string>& first) const {
     for (const Write& write : writes) {

@@ -1,4 +1,5 @@
-// Tests the methods of PushService, with a fake in place of the keys and of the push service.
+// Tests the API methods of PushService. FakeIntegrations stands in for the code that holds the cluster's keys
+// and sends pushes.
 #include <string>
 #include <utility>
 #include <vector>

@@ -181,7 +181,8 @@ FieldTexts prepare_extra_fields(Api& api, const User& admin, const service::Meth
   const std::unique_ptr<Message> request(prototype.New());
   if (needs_room_or_thread(method, prototype)) {
     set_fields(*request, create_room_with_thread(api, admin, method, "trial"));
-    // The room's own rules may still refuse the request, because its caller is the only owner and member.
+    // The trial may still be refused for a valid reason. For example, the caller is the room's only owner and
+    // member, and so cannot give up ownership. Only the two errors below count as failures.
     if (const auto trial = call_any(api, method, request->SerializeAsString(), admin); !trial) {
       EXPECT_NE(trial.error().code, base::Code::not_found) << trial.error().message;
       EXPECT_NE(trial.error().code, base::Code::invalid_argument) << trial.error().message;

@@ -69,7 +69,7 @@ class RoomFixture : public ::testing::Test {
     return result ? base::Error() : result.error();
   }
 
-  // Sends a message to the room and returns its id. `fields` are further fields of the request.
+  // Sends a message to the room and returns the message's id. `fields` are further fields of the request.
   std::uint64_t post(const User& user, const std::string& body, const std::string& fields = {}) const {
     return call<v1::SendMessageResponse>(user, fmt::format("room_id: {} body: '{}' {}", room_, body, fields))
         .position();

@@ -19,7 +19,8 @@ struct ValidFields {
   std::string request_id;
 };
 
-// Sets the fields of `message` to valid values, chosen by field name. Fields with other names stay unset.
+// Sets the fields of `message` to valid values, chosen by field name. A field stays unset if the function
+// does not know its name.
 void fill_valid(google::protobuf::Message& message, const ValidFields& fields);
 
 class Mutator {

@@ -428,7 +428,8 @@ TEST(LogCrash, F_no_space_then_a_restart_then_space_again) {
     last_indexes.insert(model.last().value());
     disk.kill();
     {
-      // Opening the log needs no free space, and the segment has a reserve for a vote and a compaction.
+      // The disk is still full, but the next steps must succeed. Opening the log needs no free space, and the
+      // end of each segment is reserved for the records of votes and compactions.
       auto [log, recovered] = must_open(disk, options(2));
       ASSERT_EQ(content_of(log, recovered), model) << capacity;
       ASSERT_TRUE(log.append(vote(1, 3)));

@@ -151,7 +151,8 @@ class BoundedQueue {
   }
 
  private:
-  // A single consumer always takes all items, so only a push into an empty queue has to wake it.
+  // With Consumers::single, the consumer takes all items at once, and sleeps only after it has found the
+  // queue empty. So only a push into an empty queue has to wake that consumer.
   void wake_consumer(bool was_empty) {
     if constexpr (ConsumerMode == Consumers::multiple) {
       not_empty_.notify_one();

@@ -13,7 +13,8 @@
 namespace parley::chat {
 namespace {
 
-// Joining one account touches its account row, its status, the new room membership and the pending join.
+// Adding one account to a room touches four rows: the account, its status, the new room membership, and the
+// row that queued the join.
 constexpr std::size_t kRowsPerJoin = 4;
 
 std::size_t affordable_joins(std::size_t budget) {
@@ -72,7 +73,8 @@ void CommandExecutor::queue_joins(AccountId account, const std::optional<LinkRow
     joins.push_back({room, account, false});
   }
   for (const RoomId room : invitation ? store_.access.rooms_of(invitation->id) : std::vector<RoomId>()) {
-    // Check the room again, because the link's creator may have left a private room after creating the link.
+    // The right to invite to this room was checked when the link was created. Check it again, because the
+    // link's creator may have left a private room since then.
     if (may_invite_to(store_, room, invitation->creator)) {
       joins.push_back({room, account, true});
     }

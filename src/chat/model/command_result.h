@@ -167,7 +167,7 @@ struct CommandResult {
 
 // Converts a refusal to an API error. The error includes the position if the verdict is final.
 [[nodiscard]] base::Error to_error(const CommandResult& result);
-// Like to_error(), but without a position. Reads use this function, because they have no log entry.
+// Like to_error(), but without a position. This function is for read requests, which have no log entry.
 [[nodiscard]] base::Error error_of(Verdict verdict);
 
 }  // namespace parley::chat

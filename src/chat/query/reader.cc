@@ -89,7 +89,8 @@ StateResult<void> Reader::begin() {
   try {
     StatementRun(state_->begin_transaction).execute();
     state_->in_snapshot = true;
-    // This read also fixes the read snapshot, which SQLite takes at the first read and not at BEGIN.
+    // SQLite takes a read snapshot at the transaction's first read, and not at BEGIN. load_snapshot() makes
+    // that first read.
     state_->load_snapshot();
     return {};
   } catch (const SQLite::Exception& exception) {
@@ -106,7 +107,8 @@ void Reader::end() {
     return;
   }
   state_->in_snapshot = false;
-  // The error can be ignored: a read transaction has no changes to lose, and it ends even if this fails.
+  // An error from ROLLBACK can be ignored. A read transaction has no changes to lose, and the transaction
+  // ends even if ROLLBACK fails.
   (void)state_->db->tryExec("ROLLBACK");
 }
 

@@ -73,7 +73,10 @@ std::optional<Message> first_message_placeholder(Store& store, const RoomMembers
   const ThreadRow whole = store.threads.find(thread);
   std::int64_t count = std::ssize(replies);
   if (replies.size() == kRepliesSearchedForParticipants) {
-    // Erasure does not renumber replies, so this count is too low if earlier, hidden replies were erased.
+    // The member may see more replies than were fetched, so estimate the count. The first visible reply has
+    // `number` - 1 replies before it, and these are subtracted from the thread's total. The estimate is too
+    // low if some of those earlier replies were erased, because erasure lowers the total but does not
+    // renumber the replies.
     count = std::max(count, std::int64_t{whole.reply_count} - replies.front().number + 1);
   }
   ThreadSummary summary{static_cast<std::uint32_t>(count), first_senders_of(replies),

@@ -28,7 +28,8 @@ inline constexpr std::string_view kPairTermsEnd = "_:";
 // An FTS5 query for the messages that may match a search. A message must match both `fast_part` and
 // `slow_part`, which are FTS5 expressions. Either may be empty.
 struct FtsQuery {
-  // Narrows the query to messages that may contain `phrase`: those with its words and word-pair hashes.
+  // Narrows the query to the messages that may contain `phrase`. Such a message has the words of the phrase,
+  // and the pair term for each two adjacent words.
   void add_phrase(const SearchQuery::Phrase& phrase);
   // Requires at least one of `terms`, which are words or tags. `terms` must not be empty.
   void require_any(const std::vector<std::string>& terms);
@@ -55,7 +56,8 @@ class TextMatcher {
   [[nodiscard]] bool matches(const std::string& words) const;
 
  private:
-  // For each phrase, its accepted forms, such as " cat " and " cats ". The text must contain one of them.
+  // One list for each phrase, with the accepted forms of that phrase, such as " cat " and " cats ". A text
+  // matches if it contains at least one form from every list.
   std::vector<std::vector<std::string>> alternatives_;
 };
 

@@ -12,7 +12,8 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 using std::chrono::system_clock;
 
-// This long after a gap or a change of leader, every responding node is assumed to know the current leader.
+// Once this much time has passed since a gap or a change of leader, every responding node is assumed to know
+// the current leader.
 constexpr milliseconds kSettleTime{500};
 // A follower may still report the old leader shortly after the new one has taken over, so the observed time
 // of a change of leader is imprecise. A gap that is within this time of a change is therefore attributed to

@@ -19,7 +19,8 @@ class Notifier {
  public:
   Notifier(client::Client& client, std::uint64_t account_id) : client_(client), account_id_(account_id) {}
 
-  // Handles one event of the watch, which must have `all_events` and `late_activity` set.
+  // Handles one event of the watch. The watch must have been opened with `all_events` and `late_activity`
+  // set.
   void on_event(const v1::WatchResponse& event);
   // Makes the notifier read the settings again. Call this after the watch has missed events.
   void forget_settings();

@@ -15,7 +15,8 @@
 namespace parley::cli {
 namespace {
 
-// The command leaves this many of the chat's base::kMaxLinks links free for invitations and other resets.
+// A chat can have at most base::kMaxLinks links. The command leaves this many of them unused, so that admins
+// can still create invitation links and other password reset links.
 constexpr std::size_t kSpareLinks = 10;
 
 std::expected<std::vector<v1::Account>, ExitCode> list_unclaimed_accounts(RpcHelper& rpc) {
@@ -55,7 +56,9 @@ ExitCode print_claim_link(RpcHelper& rpc, const v1::Account& account, std::uint3
                                json_string(url), json_string(response->code()))
                  : base::escape_line(fmt::format("{:<16} {}", account.name(), url)));
   rpc.context().record_printed_secret(advice);
-  // Stop at the first link that cannot be printed, because the next run skips every account that has a link.
+  // Stop at the first link that cannot be printed. Otherwise the command would create more links that nobody
+  // sees. Running the command again would not show those links, because it skips every account that has a
+  // link.
   return std::ferror(stdout) == 0 ? ExitCode::done : ExitCode::usage;
 }
 

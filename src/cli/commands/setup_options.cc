@@ -95,7 +95,7 @@ ValueParser file_into(SetupArgs& args, const char* key) {
                     [&args, key](const std::string& contents) { args.request.files[key] = contents; });
 }
 
-// Returns the parser of a flag that runs `action`, unless it is given as --flag=false.
+// Returns a parser for a boolean flag. The parser runs `action`, unless the flag is given as --flag=false.
 ValueParser on_flag(std::function<void()> action) {
   return [action = std::move(action)](const std::string& value) {
     if (value == "true") {

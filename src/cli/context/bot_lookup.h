@@ -12,7 +12,7 @@
 
 namespace parley::cli {
 
-// Returns the account name of the bot that the user calls `typed`, which may lack the suffix "-bot".
+// Converts a bot name that the user typed to the bot's account name. The user may omit the suffix "-bot".
 [[nodiscard]] std::string full_bot_name(std::string typed);
 
 // Returns the bot, or nullopt if no bot has that name.

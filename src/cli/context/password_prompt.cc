@@ -57,7 +57,7 @@ base::Result<Password> parse_password(std::string line) {
   return password;
 }
 
-// Turns off the terminal's echo for its lifetime, and makes Backspace erase whole UTF-8 characters.
+// While an EchoGuard exists, the terminal's echo is off, and Backspace erases whole UTF-8 characters.
 class EchoGuard {
  public:
   explicit EchoGuard(int terminal) : terminal_(terminal) {
@@ -73,7 +73,8 @@ class EchoGuard {
   ~EchoGuard() { restore_mode(); }
 
   void restore_mode() const { ::tcsetattr(terminal_, TCSAFLUSH, &old_mode_); }
-  // Also called after Ctrl-Z, because the shell has changed the terminal's mode in the meantime.
+  // Called by the constructor, and again when the process resumes after Ctrl-Z, because the shell changes the
+  // terminal's mode while the process is suspended.
   void disable_echo() const {
     termios mode = old_mode_;
     mode.c_iflag |= static_cast<tcflag_t>(IUTF8);

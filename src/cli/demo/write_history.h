@@ -28,7 +28,7 @@ struct WriteCounts {
   std::size_t delivered = 0;
 };
 
-// A message that this demo run sent, as a node returned it in a listing of its stored messages.
+// One entry in a node's listing of its stored messages. It describes a message that this demo run sent.
 struct StoredMessage {
   Speaker sender = Speaker::ann;
   std::size_t number = 0;

@@ -199,7 +199,8 @@ std::optional<PeerLink::Endpoint> PeerLink::resolve(const std::string& address) 
   }
   const auto hosts = context_.host_resolver.resolve(endpoint->host);
   if (hosts) {
-    // If the name has several IP addresses, each pass through the address list uses the next one.
+    // A host name may resolve to several IP addresses. Use the first IP address during the first pass through
+    // `addresses_`, the second IP address during the second pass, and so on.
     return Endpoint{hosts->at(address_index_ / addresses_.size() % hosts->size()), endpoint->port};
   }
   if (hosts.error() == base::HostResolver::ResolveError::no_such_host) {

@@ -85,7 +85,8 @@ Status Accounts::check_links() const {
 }
 
 std::vector<std::string> Accounts::ambiguous_names() const {
-  // An account that belongs to another person of the export cannot be this person's account.
+  // Collect the accounts that already belong to a person of the export. If such an account has the name of a
+  // second person, that name is not ambiguous, because the account cannot belong to both people.
   std::set<std::string> matched_accounts;
   for (const auto& [name, account] : matched_) {
     matched_accounts.insert(account.name);

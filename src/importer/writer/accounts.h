@@ -32,7 +32,8 @@ class Accounts {
   //
   // Fails if a call to the destination failed while the export was being read.
   [[nodiscard]] const Status& lookup_status() const { return lookup_status_; }
-  // Fails if a link names an unknown person or account, or a person who already has another account.
+  // Checks the AccountLinks that the constructor received. Fails if an entry refers to an unknown person or
+  // account, or to a person who already has another account.
   [[nodiscard]] Status check_links() const;
   // Returns the names of the export's people who have no account yet, but have the same name as an existing
   // account. Leaves out bots and people with Role::unlisted. Also leaves out a name if the existing account
@@ -75,7 +76,8 @@ class Accounts {
   std::map<std::string, chat::AccountId> linked_;       // The people whom this import links, by Person::key.
   // Maps a user name in the export to that person's account, which may since have been deleted.
   std::map<std::string, MatchedAccount> matched_;
-  // The user names of the people who have no account yet, but whose name an existing account has.
+  // The user names of the export's people who have no account yet, but have the same name as an existing
+  // account.
   std::vector<std::string> taken_names_;
   std::vector<chat::AccountId> ids_;
   std::map<std::string, chat::AccountId> ids_by_name_;

@@ -15,7 +15,7 @@ namespace {
 
 constexpr raft::Index kBootstrapIndex(1);
 constexpr raft::Term kBootstrapTerm(1);
-// This timeout never expires, because it is far more ticks than any path of the search has steps.
+// This timeout never expires, because no path of the search is nearly long enough to contain this many ticks.
 constexpr std::uint32_t kUnreachableTimeoutTicks = 1'000'000;
 
 Disk bootstrapped_disk(const Bounds& bounds) {

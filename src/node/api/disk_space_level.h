@@ -11,7 +11,8 @@
 
 namespace parley::node {
 
-// The levels are ordered from most to least free space. Peers exchange their numeric values.
+// The levels are ordered from most to least free space. Peers send each other the numeric value of a level,
+// so the values must not change.
 enum class SpaceLevel : std::uint8_t {
   ample,
   low,        // The node compacts its log more aggressively.

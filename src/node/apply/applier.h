@@ -241,7 +241,8 @@ class Applier {
   std::optional<CopyInProgress> copy_;
   WriteActivity write_activity_;
   SteadyTime next_hash_step_;
-  // The positions of the first and the last hash that were reported for the current file, if any were.
+  // The log positions of the first and the last state hash that were reported for the current state file.
+  // `hashed_` is empty if no hash was reported.
   struct HashedRange {
     base::Position first;
     base::Position last;

@@ -23,7 +23,8 @@ constexpr std::chrono::minutes kRecheckAfterDifference{5};
 // newest release, and so to support the comparison. Log compaction uses the same rule.
 constexpr std::chrono::hours kAssumeCompareSupportAfter{1};
 constexpr std::chrono::milliseconds kMaxHashResendInterval{60'000};
-// How long to wait for more hashes before raising the alarm that no majority agrees.
+// If the nodes' state hashes differ and no hash has a majority, the node raises an alarm. It waits until the
+// comparison is this old, because more hashes may still arrive.
 constexpr std::chrono::seconds kDisputeAlarmDelay{10};
 
 std::string format_node_ids(const std::vector<base::NodeId>& nodes) {

@@ -72,7 +72,7 @@ class MembershipManager {
   void submit(PendingAdminOperation operation, SteadyTime now);
   // Must be called on each tick, after RaftLog::tick().
   void tick(SteadyTime now);
-  // Gives up leadership without waiting for the next tick if this node is no longer eligible to lead.
+  // If this node is no longer eligible to lead, gives up leadership now instead of at the next tick.
   void check_own_eligibility();
   [[nodiscard]] const raft::Candidacies& candidacies() const { return candidacies_; }
   [[nodiscard]] bool supports_current_protocol(base::NodeId id) const;
@@ -109,7 +109,8 @@ class MembershipManager {
     std::optional<EntryId> change;  // The entry that changes the configuration.
     std::optional<raft::Member> next_leader;
     bool is_wrong_node = false;  // The node to be added has rejected this node's Hello.
-    // Why the last attempt to start the operation failed. A timeout before the start reports this reason.
+    // Why the last attempt to start the operation failed. If the operation times out before it has started,
+    // it is refused with this reason.
     std::optional<AdminRefusal> wait_reason;
   };
 
@@ -125,7 +126,8 @@ class MembershipManager {
   [[nodiscard]] bool is_membership_certain() const;
   [[nodiscard]] bool all_support_removed_list(const raft::Configuration& members) const;
   void forward_join_request(TrackedNode& joiner, SteadyTime now);
-  // These return the operation's outcome, or nullopt if the operation is still in progress.
+  // advance() and try_start() return the operation's outcome, or nullopt if the operation is still in
+  // progress.
   [[nodiscard]] std::optional<AdminOutcome> advance(ActiveOperation& active, SteadyTime now);
   [[nodiscard]] std::optional<AdminOutcome> try_start(ActiveOperation& active);
   [[nodiscard]] bool is_waiting_for_hello(const AdminOperation& operation) const;
@@ -146,7 +148,8 @@ class MembershipManager {
   std::map<base::NodeId, TrackedNode> non_members_;
   std::vector<ActiveOperation> operations_;
   raft::Configuration committed_;  // The newest committed configuration as of the last tick.
-  // When each id last left the configuration without being replaced by a new incarnation.
+  // For each node id, the last time at which that id left the configuration without being replaced by a new
+  // incarnation.
   std::map<base::NodeId, SteadyTime> removed_at_;
   // Members that were removed from the cluster. A node that was offline may still forward an old Hello of
   // such a member, and that Hello must not count as a request to join. The configuration in the log lists

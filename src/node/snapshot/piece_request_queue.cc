@@ -28,7 +28,8 @@ std::optional<PieceRequestQueue::Request> PieceRequestQueue::take_due(bool is_pa
     if (receiver.requests.empty() || (is_paced && now < receiver.next_piece_at)) {
       continue;
     }
-    // Count the interval from when this piece was due, so that a late call does not lower the transfer rate.
+    // The next piece is due one interval after this piece was due, even if this piece is taken late. A delay
+    // in calling take_due() therefore does not lower the transfer rate.
     receiver.next_piece_at = std::min(receiver.next_piece_at, now) + kPacedPieceInterval;
     const Request request = receiver.requests.front();
     receiver.requests.pop_front();

@@ -50,7 +50,9 @@ auto* message_in(auto& event) {
   return sent != nullptr ? &sent->message : changed != nullptr ? &changed->message : nullptr;
 }
 
-// Calls `visit` with the id of the message that `event` changes, and of the messages that it quotes.
+// Calls `visit` with the id of each message that `event` refers to:
+// - the changed message, if `event` is a MessageChanged
+// - every message that the sent or changed message quotes
 void for_each_reference(const chat::Event& event, const auto& visit) {
   const chat::Message* const message = message_in(event);
   if (message == nullptr) {
@@ -67,7 +69,7 @@ void for_each_reference(const chat::Event& event, const auto& visit) {
   }
 }
 
-// Returns `details` with the present text of `quoted` in every quote of that message.
+// Returns a copy of `details` in which every quote of the message `quoted` shows that message's current text.
 chat::SharedDetails with_current_quotes(chat::MessageDetails details, const chat::Message& quoted) {
   for (chat::Quote* const quote :
        {&details.reply_to, details.thread ? &details.thread->last_reply : nullptr}) {
@@ -78,7 +80,7 @@ chat::SharedDetails with_current_quotes(chat::MessageDetails details, const chat
   return chat::SharedDetails(std::move(details));
 }
 
-// Whether the change retracts the message, or changes its content and leaves it with a deleted file.
+// Whether the change is a retraction, or is a change of content after which the message has a deleted file.
 bool deletes_content(const chat::MessageChanged& changed) {
   const chat::SharedDetails& details = changed.message.details;
   return changed.change == chat::MessageChange::retract ||
@@ -100,7 +102,8 @@ chat::RoomId room_of(const chat::Event& event) {
   return std::get<chat::RoomChanged>(event.payload).room.id;
 }
 
-// Returns the position of the last event that may contain content that `event` reports as erased, or none.
+// If `event` reports that content was erased, earlier events may still hold a copy of that content. Returns
+// the position of the last such event, or none.
 base::Position last_erased_copy(const chat::Event& event,
                                 const std::set<std::pair<chat::MessageId, base::Position>>& references) {
   if (const auto* const changed = std::get_if<chat::ProfileChanged>(&event.payload);

@@ -45,7 +45,8 @@ class HeartbeatSchedule {
       if (group->second.empty()) {
         groups_.erase(group);
       } else {
-        // Skip any missed heartbeats but keep the group's phase, so that a stall does not align all groups.
+        // Skip any missed heartbeats, and keep the next due time a whole number of intervals after `due_at`.
+        // If the interval started at `now`, all groups that a stall has delayed would become due together.
         const auto missed = (now - due_at) / interval_;
         due_times_.emplace(due_at + (missed + 1) * interval_, connection_id);
       }

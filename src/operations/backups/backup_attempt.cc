@@ -147,7 +147,7 @@ std::string reclaim_space(const BackupAttempt& attempt, const Repository& reposi
 std::string handle_failure(const BackupAttempt& attempt, const Repository& repository,
                            const WriteFailure& failure) {
   const bool is_backup_disk_full = failure.cause == WriteFailure::Cause::backup_disk_full;
-  // A backup folder may be on the data disk, so pruning it may also help when the data disk is full.
+  // A backup folder may be on the data disk, so pruning the backups may also help when the data disk is full.
   const bool may_share_the_full_disk =
       failure.cause == WriteFailure::Cause::data_disk_full &&
       !backup_repository::is_s3_location(attempt.settings.repository.location);

@@ -7,7 +7,7 @@
 
 namespace parley::operations {
 
-// The place where a node's settings ask the cluster to keep the contents of files.
+// Where the cluster should keep the contents of files, according to this node's settings.
 enum class FilePlace : std::uint8_t { nodes, store };
 
 struct FileStoreSettings {

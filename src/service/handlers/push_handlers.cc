@@ -55,7 +55,8 @@ base::Result<chat::PushTarget> check_push_target(const v1::SubscribePushRequest&
   if (!subscription) {
     return std::unexpected(subscription_error(subscription.error()));
   }
-  // Some libraries add padding to base64url, and the key that GetPushKey returns has none.
+  // Remove any "=" padding, which some client libraries add to base64url. `server_key` is later compared with
+  // the key that GetPushKey returns, and that key is not padded.
   std::string_view server_key = base::trimmed(request.server_key());
   server_key = server_key.substr(0, server_key.find_last_not_of('=') + 1);
   if (auto error = first_error(

@@ -1,4 +1,4 @@
-// Tests that SQLite's WAL stays bounded although a checkpoint is slow, or a reader blocks it.
+// Tests that SQLite's WAL stays bounded even if a checkpoint is slow or is blocked by a reader.
 #include <gtest/gtest.h>
 #include <sqlite3.h>
 

@@ -35,7 +35,8 @@ class HookTable {
   // Later calls of insert_key() delete those keys once they have expired.
   void erase(HookId id);
 
-  // Returns the request digest of the hook's post with this key, or nullopt if the key is unused or expired.
+  // Finds an earlier post to `hook` by the hash of its idempotency key, and returns that post's request
+  // digest. Returns nullopt if the key is unused or expired.
   [[nodiscard]] std::optional<std::uint64_t> digest_of_key(HookId hook, std::uint64_t key,
                                                            std::int64_t now_ms);
   // Stores a key for kIdempotencyKeyLifetime_ms. Also deletes a few expired keys, so that the table needs no
