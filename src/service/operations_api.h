@@ -36,7 +36,8 @@ struct DeliveryMetrics {
     std::uint64_t expired = 0;  // Messages that were dropped after 24 hours.
     // The next three are current values, and not totals.
     std::uint64_t receivers = 0;
-    // The receivers that have notices waiting after a failed attempt, or that have calls set aside.
+    // The number of failing receivers. A receiver is failing if its notices are waiting after a failed
+    // attempt, or if any of its calls is set aside.
     std::uint64_t failing = 0;
     std::uint64_t queued = 0;
   };

@@ -124,8 +124,8 @@ TEST(Options, RejectsClientOrHttpPortInTheClusterList) {
   EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:7700"}), HasSubstr("(--client)"));
   // This node's --cluster entry should name its peer port. An entry with the number of the client port is not
   // always a mistake, though: with port forwarding, an external port with that number may lead to the peer
-  // port. The entry is accepted if --advertise-peer names a different address than the entry does, because
-  // peers then dial both addresses.
+  // port. Such an entry is accepted if --advertise-peer names a different address. Peers then dial both
+  // addresses, so they reach the node even if the entry is wrong.
   EXPECT_TRUE(
       parse_options({"--cluster", two, "--peer", "127.0.0.1:7701", "--advertise-peer", "10.0.0.1:7701"}));
 }

@@ -33,7 +33,8 @@ class LaneCache {
 
  private:
   static constexpr std::size_t kMaxIdsPerLane = 64;  // Enough for a page of the default size.
-  // Enough for about 1,000 direct conversations, because listing one typically caches eight lanes.
+  // Enough for about 1,000 direct conversations. Listing the messages of a direct conversation typically adds
+  // eight lanes to the cache.
   static constexpr std::size_t kLanesPerGeneration = 8'192;
 
   struct Key {

@@ -78,7 +78,8 @@ std::string import_counts_text(const importer::Counts& counts) {
 }
 
 // Returns the text for one finding of the import report. The first line gives the reason and the total count.
-// Each further line names one of the most frequently affected subjects, such as a room or an emoji.
+// The next lines name the most frequently affected subjects, such as rooms or emoji. If there are too many
+// subjects to show, a last line gives the total count for the remaining subjects.
 std::string import_finding_text(importer::Reason reason, const importer::Report::Finding& finding) {
   constexpr std::size_t kShownSubjects = 5;
   std::multimap<std::uint64_t, std::string_view, std::greater<>> by_count;

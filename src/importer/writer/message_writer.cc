@@ -235,8 +235,8 @@ Result<std::vector<chat::FileId>> MessageWriter::copy_files(Message& message) {
 }
 
 Result<chat::ImportMessage> MessageWriter::to_command(Message message, const KnownMessages& known) {
-  // The conversation is locked below, for its first message. The files are copied before that, so that the
-  // conversation is not left locked if a download for that first message fails.
+  // If this is the first message to be written to the conversation, the code below locks the conversation.
+  // Copy the message's files before locking, so that a failed download of these files leaves no lock behind.
   auto files = copy_files(message);
   if (!files) {
     return std::unexpected(files.error());

@@ -96,7 +96,7 @@ base::Result<base::Payload> ChunkStore::get_from(const std::string& folder,
       } else if (!bytes.error().is_data_loss()) {
         return std::unexpected(store_unavailable(bytes.error().message));
       } else if (bytes.error().kind == backup_repository::ErrorKind::missing) {
-        // Since list_objects() returned, a newer object may have been written for this chunk, and the leader
+        // After list_objects() returned, a newer object may have been written for this chunk, and the leader
         // may then have deleted this older object. Another listing would find the newer object.
         has_vanished = true;
       }

@@ -201,8 +201,8 @@ void MembershipPolicy::observe_peers(const Status& status, const Candidacies& ca
 // each term began counting anew, the failed voters might never be demoted, and only their demotion lets the
 // cluster tolerate such a pause again.
 void MembershipPolicy::count_inactive_ticks(const Core& core, const Status& status) {
-  // Discard the counts if this node has not been the leader for a long time. As a follower, the node could
-  // not tell whether an inactive peer had returned, so the counts may be out of date.
+  // Discard the counts if this node's previous leadership ended long ago. As a follower, the node could not
+  // tell whether an inactive peer had returned, so the counts may be out of date.
   if (now_ - std::exchange(last_led_tick_, now_) > kInactivityMemoryFactor * limits_.gone_ticks) {
     inactive_ticks_.clear();
   }
