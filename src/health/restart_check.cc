@@ -84,8 +84,8 @@ void check_joining_nodes(const RestartSituation& situation, std::size_t voters, 
   const auto is_running_learner = [](const NodeObservation& node) {
     return !node.is_voter && responds(node);
   };
-  // The second node of a cluster stays a learner until a third node joins. Without a third node, the wait for
-  // the second node's promotion would never end.
+  // The second node of a cluster stays a learner until a third node joins. Without a third node, that learner
+  // is not an obstacle, because the restart would otherwise wait forever for the learner's promotion.
   const bool can_promote = voters > 1 || std::ranges::count_if(situation.nodes, is_running_learner) > 1;
   for (const NodeObservation& peer : situation.nodes) {
     if (can_promote && is_running_learner(peer)) {

@@ -50,7 +50,8 @@ TEST(Accounts, CreateAccountReturnsAnAccountAndASession) {
 }
 
 // A node that is still replaying the log has a state in an old format, which cannot store a client's IP
-// address. A sign-up at such a node must record the address nevertheless.
+// address. The cluster's current format can store the address. During a sign-up, such a node must therefore
+// find out the current format instead of omitting the address.
 TEST(Accounts, SignUpAtALaggingNodeRecordsTheAddressInTheAuditLog) {
   Api api;
   api.node.freeze_stale_reads(true);

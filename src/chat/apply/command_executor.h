@@ -395,9 +395,10 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const EraseAccount& command);
   [[nodiscard]] CommandResult apply(const DeleteRoom& command);
   [[nodiscard]] CommandResult apply(const SetRetention& command);
-  // advance_erasure() runs one step of ErasureTasks, and records the step's event, if any. A group's name
-  // lists the names of its accounts, including accounts that have left. rename_groups() updates each group
-  // name that lists a renamed or erased account. Both functions return whether the task is finished.
+  // Both of these functions return whether the task is finished.
+  // - advance_erasure() runs one step of ErasureTasks, and records the step's event, if any.
+  // - rename_groups() updates each group name that lists a renamed or erased account. A group's name lists
+  //   the names of its accounts, including accounts that have left.
   [[nodiscard]] bool advance_erasure(Task& task, std::size_t& budget);
   [[nodiscard]] bool rename_groups(Task& task, std::size_t& budget);
 

@@ -13,8 +13,8 @@ namespace {
 constexpr std::size_t kRowsPerOwnerCheck = 4;
 // Deleting a file touches the file's row, two rows of table `space`, and a task.
 constexpr std::size_t kRowsPerDeletedFile = 4;
-// Deleting a file also touches three rows for each use of the file: the message that uses the file, that
-// message's original text, and its details.
+// Deleting a file also touches three rows for each use of the file: the message that uses the file, the
+// oldest text in that message's edit history, and that message's MessageDetailRow.
 constexpr std::size_t kRowsPerFileUse = 3;
 // Reviewing an account touches the account, its status and two tasks.
 constexpr std::size_t kRowsPerAccountCheck = 4;

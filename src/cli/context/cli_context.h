@@ -98,8 +98,8 @@ class CliContext {
   void record_printed_secret(std::string_view advice) { lost_secret_advice_ = advice; }
   // Returns the advice that was passed to record_printed_secret(), if the command has printed a secret.
   [[nodiscard]] const std::optional<std::string>& lost_secret_advice() const { return lost_secret_advice_; }
-  // A Progress object catches signals such as Ctrl-C. This returns the first signal that was caught by the
-  // Progress from the latest call of call_options(). Returns zero if no signal was caught.
+  // Returns the first signal, such as Ctrl-C, that a Progress object has caught, or zero if it caught none.
+  // Checks only the Progress object that was most recently passed to call_options().
   [[nodiscard]] int interrupt_signal() const { return interrupt_signal_ ? interrupt_signal_->load() : 0; }
 
   // These print an error or an unknown outcome, as text or as JSON, and return the matching exit code.

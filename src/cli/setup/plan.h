@@ -28,8 +28,8 @@ struct Plan {
   DataStep data_step = DataStep::keep;
   bool sets_data_aside = false;
   bool sets_ca_aside = false;
-  // True if a CA must be stored. A machine that joins a cluster stores that cluster's CA. Any other machine
-  // creates a new CA.
+  // True if the machine has no CA that it can keep. Setup then stores a CA: the cluster's CA if the machine
+  // joins a cluster, and otherwise a newly created CA.
   bool needs_ca = false;
 
   SettingChanges changes;  // The settings whose new values differ from those in the settings file.

@@ -86,9 +86,9 @@ class SlackExportReader {
     });
   }
 
-  // Adds the users whose names are already valid account names before the others. An invalid name such as
-  // "björn" is converted to "bjorn", and must not take that name away from a user who is really called
-  // "bjorn".
+  // First adds the users whose names are already valid account names, and then the other users. The order
+  // matters because an invalid name such as "björn" is converted to "bjorn". The user "björn" must not take
+  // that account name away from a user who is really called "bjorn".
   Status read_users() {
     for (const bool wants_valid_names : {true, false}) {
       for (const std::string_view list : kUserLists) {

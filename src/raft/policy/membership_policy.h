@@ -110,10 +110,13 @@ class MembershipPolicy {
   [[nodiscard]] std::optional<Decision> tick(const Core& core, const Candidacies& candidacies);
 
   // Returns the decision that makes this ineligible leader hand over or step down, or nullopt while a
-  // handover is pending. Call this method as soon as the node becomes ineligible, instead of waiting for
-  // tick() to make the same decision. The node still accepts proposals until the decision is carried out. If
-  // the caller retried a write that this node failed to apply, the retry would therefore be appended to this
-  // node's log again instead of going to a new leader.
+  // handover is pending.
+  //
+  // Call this method as soon as the node becomes ineligible, instead of waiting for tick() to make the same
+  // decision. The reason is that the node still accepts proposals until the decision is carried out. For
+  // example, a node may become ineligible because it fails to apply writes. If those writes are retried
+  // before the decision is carried out, they are appended to this node's log again instead of going to a new
+  // leader.
   [[nodiscard]] std::optional<Decision> abdicate(const Core& core, const Candidacies& candidacies);
 
   // Admits `applicant`, a running node with an empty log, as a learner. If a member with the same id has been

@@ -62,8 +62,9 @@ TEST_F(RemovedMemberTest, AddDialsTheGivenAddressAndNotThatOfTheRemovedNode) {
 }
 
 // A configuration has a list of removed members. Unlike the entry that removes a node, this list survives the
-// compaction of the log. Release 0.1.1 cannot read the list, so the leader may use the list once the state
-// format proves that no member runs that release.
+// compaction of the log. Release 0.1.1 cannot read the list, so the leader does not use the list until it has
+// proof that no member runs that release. In this test, the proof is a state format that 0.1.1 does not
+// support.
 TEST_F(RemovedMemberTest, RemovalIsListedIfTheStateFormatRulesOutTheOldestRelease) {
   manager_->set_state_format(chat::StateFormat::teams);
   remove(3);
