@@ -193,8 +193,8 @@ void Scrubber::process_buckets(Round& round) {
   if (!round.to_fetch.empty() && (round.store_failures >= kMaxStoreFailures || !store_.has_free_space())) {
     round.report.missing += round.to_fetch.size();
     std::ranges::copy(std::exchange(round.to_fetch, {}), std::back_inserter(round.unrepaired));
-    // While `is_refilling` is set, the node counts as behind and does not report ready. This round cannot
-    // store the missing blobs, so waiting for the round would not help.
+    // While `is_refilling` is set, the node does not report ready. Clear the flag, because this round cannot
+    // store the missing blobs. Keeping the node unready until the round ends would gain nothing.
     round.is_refilling = false;
   }
   for (; round.fetching < kMaxRoundFetches && !round.to_fetch.empty(); ++round.fetching) {

@@ -11,8 +11,9 @@ namespace {
 constexpr std::chrono::seconds kMinTimeToLive{1};
 constexpr std::chrono::seconds kMaxTimeToLive = std::chrono::days(28);
 constexpr std::chrono::seconds kPushTimeout{15};
-// The body of a response is never used. The limit is still large enough for the error page of a proxy,
-// because a larger body makes the request fail unless the caller sets `discards_large_response`.
+// The maximum size of a response's body. Parley never uses the body, but this limit leaves space for the
+// error page of a proxy. A body that exceeds the limit makes the request fail, unless the caller sets
+// `discards_large_response`.
 constexpr std::size_t kMaxPushResponseBytes = std::size_t{64} << 10;
 
 std::string urgency_header(Urgency urgency) {

@@ -73,13 +73,12 @@ struct CompareStates {
   bool operator==(const CompareStates&) const = default;
 };
 
-// Raises the state to `format`. Any command of a newer format raises the state's format as a side effect
-// (rule 19), but this command has no other purpose. The leader proposes it once all members support the
-// format, so that an upgraded chat gets the format's rules without any user's action.
+// Raises the state's format to `format`, and does nothing else. The leader proposes this command once all
+// members support the format, so that an upgraded chat gets the format's rules without any user's action.
 //
 // The leader does not propose this command for a state in format 1, because such a state has no rooms or
-// files that a newer format would have to convert. That state is raised by the first command that needs a
-// newer format.
+// files that a newer format would have to convert. That state stays in format 1 until another command needs a
+// newer format. Applying any such command raises the state's format as a side effect (rule 19).
 struct RaiseFormat {
   static constexpr std::uint32_t kNumber = 33;
   static constexpr StateFormat kSinceFormat = StateFormat::fourth;

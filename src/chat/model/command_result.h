@@ -167,7 +167,8 @@ struct CommandResult {
 
 // Converts a refusal to an API error. The error includes the position if the verdict is final.
 [[nodiscard]] base::Error to_error(const CommandResult& result);
-// Like to_error(), but without a position. This function is for read requests, which have no log entry.
+// Like to_error(), but without a position. Use this function for a refusal that has no log entry, such as the
+// refusal of a read request, or of a write that was never proposed.
 [[nodiscard]] base::Error error_of(Verdict verdict);
 
 }  // namespace parley::chat

@@ -52,10 +52,13 @@ class Directory {
   // conversation.
   ConversationId find_or_add_room_for_outsiders(ConversationId direct);
 
-  // Declares that the key of each message starts with "TIME:AUTHOR", where AUTHOR is the key of a person.
-  // AUTHOR ends at the end of the key, or at a "#" or "+". These characters begin a suffix that the importer
-  // appends to keep keys unique. The declaration lets a repeated import recognize a message whose author has
-  // been renamed in the source chat.
+  // Declares that the key of each message has the form "TIME:AUTHOR", where AUTHOR is the key of a person. To
+  // keep message keys unique, the importer may append a suffix that starts with "#" or "+". The suffix is not
+  // part of AUTHOR.
+  //
+  // After this declaration, the importer replaces AUTHOR with the id of the author's account when it builds a
+  // message's import key. A repeated import then recognizes the message even if the author has been renamed
+  // in the source chat.
   void set_message_keys_name_authors() { message_keys_name_authors_ = true; }
   [[nodiscard]] bool message_keys_name_authors() const { return message_keys_name_authors_; }
 

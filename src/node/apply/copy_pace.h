@@ -21,7 +21,8 @@ class CopyPace {
       : state_bytes_(state_bytes), last_step_(now), next_step_(now) {}
 
   // Returns when the next step is due. A step forces the apply thread to commit its open SQLite transaction,
-  // and frequent commits are slow. So each entry in that transaction postpones the step a little.
+  // and frequent commits slow down a busy node. The busier the node is, the more entries that transaction
+  // holds. So each of these `uncommitted_entries` postpones the step a little.
   [[nodiscard]] SteadyTime next_step(std::uint64_t uncommitted_entries) const;
   // Records that a step begins, and returns the number of pages that it should copy.
   [[nodiscard]] int begin_step(bool is_busy, std::uint64_t state_bytes, SteadyTime now);

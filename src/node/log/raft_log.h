@@ -106,7 +106,8 @@ class RaftLog final : public OrderedLog {
   // eligible.
   [[nodiscard]] std::string_view ineligibility_reason() const { return eligibility_.why_not(); }
   // Like ineligibility_reason(), but also reports the stalled disk of a leader that is still eligible. A
-  // leader stays eligible for a while during a stall, unless a majority of the voters has better disks.
+  // leader stays eligible for a while during a stall, unless a majority of the voters can store entries
+  // faster than the leader can (see raft::LeaderEligibility).
   [[nodiscard]] std::string_view trouble() const { return eligibility_.trouble(); }
 
  private:

@@ -1,11 +1,12 @@
 // An offer gives a member the new CA, including its private key, before a CA rotation begins. The member
 // stores the offer, but trusts that CA only once the rotation record names it.
 //
-// An offer is a direct request, so the key never enters the log. A direct request uses only the connection
-// that the sender has dialled to the member's address. This matters because a machine that has the old CA's
-// key can impersonate a member. Connecting to the sender is not enough for that machine to obtain the new
-// key. The machine would have to make the sender dial it, which is harder but possible (see
-// docs/security.md).
+// An offer is a direct request, so the new CA's key never enters the log.
+//
+// A machine that has the old CA's key can impersonate a member. But that machine cannot obtain the new CA's
+// key just by connecting to the offer's sender, because a direct request uses only the connection that the
+// sender has dialled to the member's address. The machine would have to make the sender dial it, which is
+// harder but possible (see docs/security.md).
 #pragma once
 
 #include <cstdint>

@@ -20,9 +20,11 @@ bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& object
   if (object.position > range.view.record.deletion_fence) {
     return false;
   }
-  // The state referred to the object's chunk at `object.position` (see chunk_store.h). That position is at or
-  // below the deletion fence, and `range` was read after the fence was set. So `range` is not too old to know
-  // the chunk. If `range` lacks the chunk, no file uses the chunk any more.
+  // An object is unused if `range` does not list its chunk. Such a chunk cannot be newer than `range`, for
+  // two reasons:
+  // - The state already contained the chunk when the log was at `object.position` (see chunk_store.h).
+  // - `range` was read after the deletion fence was set, and `object.position` is at or below the fence.
+  // The chunk must therefore have been removed from the state, which means that no file uses it any more.
   //
   // An object is also unused if it is not the chunk's newest object, and the newest object has the right
   // size.
