@@ -1,5 +1,5 @@
 // EmbeddedFile is a file of a web page that the build embeds in a program. cmake/embed_web_app.mjs generates
-// an EmbeddedFile constant for each such file.
+// a constant array with one EmbeddedFile for each such file.
 #pragma once
 
 #include <string_view>

@@ -113,10 +113,12 @@ bool is_last_backup_elsewhere(const BackupState& backups) {
 }
 
 std::string describe_last_backup(const BackupState& backups, std::int64_t now_unix_s) {
-  // If the backup is in a folder that may exist only on the machine that made it, the text also names that
-  // machine's node. For the folder in this node's backup-to setting, `is_on_local_disk` says whether that is
-  // the case. This node cannot examine any other folder, so it assumes that such a folder exists on only one
-  // machine.
+  // A folder on a local disk exists on only one machine, so for such a folder the text also names the node
+  // that made the backup. There are two cases:
+  // - If the backup is in this node's backup-to location, `is_on_local_disk` says whether that location is on
+  //   a local disk.
+  // - If the backup was made with a different backup-to setting, this node cannot examine the location. It
+  //   then assumes that any folder is on a local disk.
   const bool names_node = is_last_backup_elsewhere(backups) ? backups.last_good_location.starts_with('/')
                                                             : backups.is_on_local_disk;
   return fmt::format("the last good backup is {} old, in {}{}",

@@ -23,8 +23,9 @@ std::string describe_how_to_start_over(const std::string& record_path) {
          record_path;
 }
 
-// `parley cluster join-tls` enrolls a new machine: it fetches the cluster's CA from a member. The command
-// then writes that member's address to the membership record, without a node id.
+// Returns true if `parley cluster join-tls` wrote this entry of the membership record. That command enrolls a
+// new machine: it fetches the cluster's CA from a member, and then records that member's address without a
+// node id.
 bool is_enrollment_entry(const base::RecordedNode& node) { return node.id.is_none(); }
 
 bool record_exists(const std::string& path) {

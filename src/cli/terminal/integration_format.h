@@ -11,7 +11,8 @@ namespace parley::cli {
 // Returns several lines: one for the bot, one for its rooms, and one for each of its tokens.
 [[nodiscard]] std::string format_bot(const v1::Bot& bot);
 [[nodiscard]] std::string format_hook(const v1::Hook& hook);
-// Describes a hook's newest delivery, which must have failed. A list of hooks shows this line below the hook.
+// Returns the line that a list of hooks shows below a hook whose newest delivery has failed. `delivery` is
+// that failed delivery.
 [[nodiscard]] std::string format_last_failure(const v1::Delivery& delivery);
 [[nodiscard]] std::string format_push_device(const v1::PushDevice& device);
 [[nodiscard]] std::string format_rate_limit(const v1::RateLimit& limit);

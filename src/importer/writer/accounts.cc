@@ -85,8 +85,9 @@ Status Accounts::check_links() const {
 }
 
 std::vector<std::string> Accounts::ambiguous_names() const {
-  // Collect the accounts that already belong to a person of the export. If such an account has the name of a
-  // second person, that name is not ambiguous, because the account cannot belong to both people.
+  // A person's name is ambiguous if an existing account has that name and might be that person's account. An
+  // account that already belongs to another person of the export cannot also belong to this person. So leave
+  // out the names of such accounts.
   std::set<std::string> matched_accounts;
   for (const auto& [name, account] : matched_) {
     matched_accounts.insert(account.name);

@@ -70,9 +70,10 @@ Status BatchSender::await_first_attempt(Batch& batch) {
 // Proposes the batch's remaining commands until all are stored. Call this only once all earlier batches are
 // stored.
 //
-// The cluster refuses a message if the message before it (`previous_key`) is not stored yet. That cannot
-// happen to the first remaining command, so a refusal of that command is an error. The exception is a message
-// that is refused for exceeding the limit on pins. That message is proposed again without its pin.
+// The cluster refuses a message if the message before it (`previous_key`) is not stored yet. But all messages
+// before the first remaining command are stored. If that command is refused, the cause is therefore a
+// different one, and this method returns an error. The exception is a message that is refused for exceeding
+// the limit on pins. That message is proposed again without its pin.
 Status BatchSender::retry_until_stored(Batch& batch) {
   while (!batch.commands.empty()) {
     const auto results = context_.destination.propose(batch.commands);

@@ -103,7 +103,7 @@ chat::RoomId room_of(const chat::Event& event) {
 }
 
 // If `event` reports that content was erased, earlier events may still hold a copy of that content. Returns
-// the position of the last such event, or none.
+// the position of the last event that may hold such a copy, or none.
 base::Position last_erased_copy(const chat::Event& event,
                                 const std::set<std::pair<chat::MessageId, base::Position>>& references) {
   if (const auto* const changed = std::get_if<chat::ProfileChanged>(&event.payload);

@@ -130,7 +130,8 @@ bool PublicCertificateTask::advance(const std::stop_token& stop) {
                                           .stop = stop};
   perform_certificate_step(due_step(state, situation), context);
   if (stop.stop_requested()) {
-    // Do not save the State. It may record a request that the stop cancelled as a failed request.
+    // The stop may have cancelled a request, which `state` would then record as a failure. A cancelled
+    // request must not count as a failure, so do not save `state`.
     return false;
   }
   if (state == stored->state) {

@@ -22,8 +22,9 @@ inline void exercise_erasure(ChatHarness& harness, const User& admin, const User
                               .reply_to = quoted,
                               .thread = place});
   }
-  // With another room, erasing the account takes several steps. Between the steps, the erasure stores a
-  // cursor that records its progress, so the workload also covers the SQL statement that stores the cursor.
+  // Create another room, so that erasing the account takes several Sweeps: a Sweep that has erased messages
+  // in one room does not continue with the next room. The Sweep stores a cursor that records its progress, so
+  // the workload also covers the SQL statement that stores the cursor.
   harness.apply_as<CreateRoom>(admin, NormalizedName{"later", "later"});
   harness.apply_as<SetRetention>(admin, Origin{}, room, 1U);
   harness.apply_as<EraseAccount>(admin, Origin{}, AccountRef{leaver.name}, true);

@@ -397,10 +397,10 @@ TEST_F(SearchIndexTest, AgreesWithANaiveModelThroughRandomChangesPurgesAndRestar
 
 // Each shard has only a few of the words, so the term filters let most searches skip most shards.
 //
-// A filter leaves out the pair terms, such as "_417". All pair terms begin with '_', so they form one
-// contiguous range in sort order. The filter is therefore built from two other ranges: the terms that sort
-// before the pair terms, and the terms that sort after them. The vocabulary has words in both of these
-// ranges, such as "0word" (before) and "plan" (after).
+// A filter leaves out the pair terms, such as "_417". Every pair term begins with '_' and a digit, and no
+// other term does. So the pair terms form one contiguous range in sort order. The filter is therefore built
+// from two other ranges: the terms that sort before the pair terms, and the terms that sort after them. The
+// vocabulary has words in both of these ranges, such as "0word" (before) and "plan" (after).
 TEST_F(SearchIndexTest, SkippingShardsLosesNoHitThroughRandomChangesPurgesAndRestarts) {
   constexpr std::size_t kTinyShardBytes = 60;
   index_.emplace(file_, kTinyShardBytes);
