@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::chrono::seconds kMinTimeToLive{1};
 constexpr std::chrono::seconds kMaxTimeToLive = std::chrono::days(28);
-constexpr std::chrono::seconds kPushTimeout{15};
+constexpr std::chrono::seconds kPushTimeout{10};
 // The maximum size of a response's body. Parley never uses the body, but this limit leaves space for the
 // error page of a proxy. A body that exceeds the limit makes the request fail, unless the caller sets
 // `discards_large_response`.

@@ -105,7 +105,6 @@ std::expected<outbound::Request, std::string> make_push_request(const chat::Push
   auto request =
       web_push::build_request(*subscription, notification, keys.push_signer(), now_unix_s, options);
   if (request) {
-    request->timeout = std::chrono::seconds(10);
     request->discards_large_response = true;
   }
   return request;
