@@ -108,13 +108,13 @@ std::expected<Configuration, std::string> next_configuration(const Configuration
   if (is_joint(current)) {
     Configuration final = leave_joint(current);
     if (target.voters != final.voters || target.learners != final.learners) {
-      return std::unexpected("a joint configuration can only be left for where it leads");
+      return std::unexpected("the current joint configuration must be completed first");
     }
     return final;
   }
   Configuration next = target;
   next.leaves_joint_by_itself = false;
-  if (next == current) return std::unexpected("the change changes nothing");
+  if (next == current) return std::unexpected("the configuration would stay the same");
   if (target.leaves_joint_by_itself && voters_changed(current, target) <= 1) return next;
   return enter_joint(current, target);
 }
