@@ -21,7 +21,8 @@ struct Refused {
 };
 
 // The write may have taken effect, or may still do so. To find out, retry the write with `request_id`. For 24
-// hours, such a retry is safe: it has no second effect.
+// hours, such a retry is safe: it has no second effect. After that time, or after 20 million further writes,
+// the retry may be refused with REQUEST_ID_FORGOTTEN, and the outcome then stays unknown.
 struct Unknown {
   base::Error error;
   std::string request_id;  // Empty if the method has no request id.
