@@ -29,7 +29,8 @@ class DistantCluster:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="parley-distance-")))
         self.client, self.http, peer = ({node: free_port() for node in NODES} for _ in range(3))
         # A relay delays only the bytes that travel to its node. A node sends only on the connections that it has
-        # opened, so a message and its reply each pass through one relay, which adds half of the round trip.
+        # opened. So a message from node 1 to node 2 is delayed by node 2's relay, and the reply, which uses another
+        # connection, is delayed by node 1's relay. Each relay therefore adds half of the round-trip time.
         advertised = {node: stack.enter_context(DelayedLink(port, round_trip_ms / 2_000)).address if round_trip_ms
                       else f"127.0.0.1:{port}" for node, port in peer.items()}
         self.processes = stack.enter_context(clusters.Processes(folder))

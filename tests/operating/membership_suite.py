@@ -102,8 +102,9 @@ class Membership(ProgramTest):
         self.assertIn(b"no cluster yet", machines.request(node, "GET", "/readyz")[2])
 
     def test_wiped_first_machine_that_starts_before_the_others_rejoins_them(self) -> None:
-        # One cluster is set up in each of three ways: with TLS, with a settings file, and with flags. They run
-        # concurrently to save time, because each cluster waits five seconds before it replaces the old member.
+        # The test sets up three clusters: one with TLS, one with a settings file, and one with flags. Each cluster
+        # waits five seconds before it replaces node 1's old incarnation with the wiped node, so the clusters run
+        # concurrently to save time.
         clusters = [self.machines(3, kind) for kind in ("tls", "config", "flags")]
         tokens = []
         for machines in clusters:
@@ -213,8 +214,8 @@ class Membership(ProgramTest):
         shutil.rmtree(data / "log")
         machines.launch(1, "--restore", backup)
         self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 0)
-        # The refusal of the first --restore says that the restored log can be moved to another disk. Check that this
-        # works.
+        # The error message of the first --restore says that the restored log can be moved to another disk. Check that
+        # the node starts after such a move.
         (data / "log").symlink_to((data / "log").rename(machines.folder / "other-disk"))
         machines.launch(1)
         machines.wait_until_ready(1)

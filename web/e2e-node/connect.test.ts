@@ -52,8 +52,8 @@ let cluster: RealCluster;
 let adminToken: string;
 beforeAll(async () => {
   cluster = await RealCluster.start(3);
-  // Create an admin first, so that the tests can delete their own accounts. The first account becomes the admin, and
-  // the last admin cannot be deleted.
+  // The first account of a chat becomes its admin, and a chat's only admin cannot be deleted. Create that
+  // account here, so that the tests get ordinary accounts, which they can delete.
   adminToken = (await signUp('gRPC, proto')).token;
 });
 afterAll(async () => {

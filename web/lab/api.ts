@@ -41,8 +41,8 @@ export interface Run {
   readonly legendSvg: string;
 }
 
-// At most this much of a trace file is uploaded. The server's size limit is far lower, so it still rejects a
-// file that was cut off here.
+// The page uploads at most this many bytes of a trace file, and omits the rest. The server never accepts such
+// a truncated file, because the server's own size limit is far lower than this one.
 const kMaxUpload_bytes = 1 << 20;
 
 // Rejects with an error whose message is meant for the user.

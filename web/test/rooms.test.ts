@@ -1,5 +1,5 @@
-// Tests of rooms in the model: unread counts while responses and events race, read positions and
-// profiles.
+// Tests of rooms in the model. They cover read positions, profiles, and the unread counts when responses and
+// events arrive in any order.
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { signal } from '@preact/signals';
 import { afterEach, expect, test, vi } from 'vitest';

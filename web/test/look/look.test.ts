@@ -1,5 +1,5 @@
 // Tests of the views in a real browser with a scripted App: accessibility, scroll anchoring, shortcuts, and
-// seen messages.
+// the detection of which messages the user has seen.
 import AxeSource from 'axe-core';
 import type { AxeResults } from 'axe-core';
 import type { Page } from 'playwright-core';

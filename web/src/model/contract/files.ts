@@ -61,8 +61,8 @@ export interface StorageUsage extends FileLimits {
 export type PictureSource = bigint | { readonly file: ShownFile; readonly isPreview: boolean };
 
 export interface Files {
-  // Loads a picture and calls `show` with its blob: URL, or with null if it cannot be loaded. The URL stays
-  // valid until the returned function is called.
+  // Loads a picture and calls `show` with an object URL for it, or with null if the picture cannot be loaded.
+  // The URL stays valid until the returned function is called.
   picture(source: PictureSource, show: (url: string | null) => void): () => void;
   // Whether `file.gone` is set, or this tab has found the file to be deleted. Reactive: reads a signal.
   isGone(file: ShownFile): boolean;
@@ -72,8 +72,9 @@ export interface Files {
   // Requests a download URL. It points to the node that has just responded, so that the download is unlikely to
   // go to a failed node.
   fetchUrl(id: bigint): Promise<Outcome<string>>;
-  // Returns the link from an earlier `fetchUrl` call, pointed at the current node, unless it has expired or
-  // belongs to an earlier session. Reactive: reads a signal.
+  // Returns the URL from an earlier `fetchUrl` call, with its origin changed to that of the current node.
+  // Returns undefined if there is no such URL, or if it has expired or belongs to an earlier session.
+  // Reactive: reads a signal.
   cachedUrl(id: bigint): string | undefined;
   listShared(conversationId: bigint, page: string): Promise<Outcome<ListPage<SharedFile>>>;
   listUploads(page: string): Promise<Outcome<ListPage<ShownFile>>>;

@@ -18,8 +18,9 @@ const kXmpProperty = new RegExp(
   'gi',
 );
 const kVideoLocation = /©xyz[^]{4}[+-][\d.+-]{8,}/gu;
-// Matches PNG text chunks that are erased completely: ImageMagick's copies of single tags, and metadata that
-// is compressed or hex-encoded.
+// Matches the two kinds of PNG text chunks that are erased completely. The first kind holds one GPS tag, such
+// as exif:GPSLatitude, which ImageMagick has copied there. The second kind holds compressed or hex-encoded
+// metadata, in which this file's code cannot search for coordinates.
 const kPngText =
   /^(?:(?:tEX|zTX|iTX)t(?:\w+:GPS\w*itude|Raw profile type (?:exif|APP1|xmp))|zTXtXML:com\.adobe\.xmp|iTXtXML:com\.adobe\.xmp\0[^\0])/u;
 const kCompressedMetadata = /brob(?:Exif|xml )/u; // A compressed metadata box in JPEG XL.
@@ -42,8 +43,8 @@ function eraseExifLocation(tiff: Uint8Array): GpsStatus {
     const start = size > 4 ? long(at + 8) : at + 8;
     return { tag: short(at), size, bytes: tiff.subarray(start, start + size) };
   });
-  // A value that is out of bounds or too large means that the GPS directory is damaged. Leave it alone,
-  // because overwriting its values could destroy image data.
+  // A value that is out of bounds or too large means that the GPS directory (EXIF's table of GPS tags) is
+  // damaged. Leave the whole directory unchanged, because overwriting its values could destroy image data.
   if (values.some(({ size, bytes }) => size !== bytes.length || size > kMaxValue_bytes)) return 'unknown';
   if (!values.some(({ tag, bytes }) => kCoordinates.includes(tag) && bytes.some(Boolean))) return 'none';
   for (const { bytes } of values) bytes.fill(0);

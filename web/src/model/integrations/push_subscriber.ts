@@ -12,8 +12,10 @@ import type { Outcome } from '../contract/common';
 import type { Push, PushState } from '../contract/integrations';
 import { BrowserPushError, BrowserSubscription } from './browser_subscription';
 
-// A browser can replace its subscription without notice, and an installed app can stay open for weeks. So when a tab
-// reconnects, it registers the subscription again if the last registration is older than this.
+// A browser can replace its subscription without notice, and an installed app can stay open for weeks.
+// Registering the subscription only at startup could thus leave the cluster with an outdated one. So when a
+// tab reconnects, it registers the subscription with the cluster again if the last registration is older than
+// this.
 const kRegistrationLifetime_ms = 3_600_000;
 // The timeout of the call that sends a test push. It exceeds the 10 seconds for which a node waits for the push
 // service. The default timeout of an attempt is much shorter, and could cause a retry and a second test push.

@@ -1,6 +1,7 @@
-// Logs in through the single sign-on provider. The browser leaves the web app in between, so each attempt is saved in
-// localStorage under its `state` parameter. Several tabs can therefore log in at once, and the provider may return to
-// another tab, as it does after a login by email link.
+// Logs in through the single sign-on provider. During a login, the browser leaves the web app for the
+// provider's site, so each attempt is saved in localStorage. An attempt is identified by its OAuth `state`
+// parameter, so several tabs can log in at once. All tabs share localStorage, so a login can also finish in
+// another tab. That happens if the provider logs the user in through a link in an email.
 import { LoginService, type FinishSsoRequest } from '../../gen/parley/v1/on_demand_pb';
 import { kProviderTimeouts } from '../accounts/login_admin';
 import { readJson } from '../browser/platform';

@@ -14,8 +14,9 @@ type Kind = 'drafts' | 'replyTargets' | 'edits';
 
 const storageKeyOf = (kind: Kind, account: string): string => `parley.${kind}.${account}`;
 
-// Deletes the saved reply targets and edits, and with `includingTexts` also the drafts. Reply targets and
-// edits hold the text of sent messages, so they must not remain after a logout.
+// Deletes the saved reply targets and edits in progress, and with `includingTexts` also the drafts. A reply
+// target or an edit contains the text of a sent message, and such text must not remain in the browser after a
+// logout.
 export function forgetDrafts(keyValue: KeyValueStore, account: string, includingTexts: boolean): void {
   keyValue.set(storageKeyOf('replyTargets', account), null);
   keyValue.set(storageKeyOf('edits', account), null);
@@ -131,8 +132,8 @@ export class Drafts {
     });
   }
 
-  // After an edit, updates the reply targets that quote the message. After a retraction, clears those reply
-  // targets and cancels any edit of the message.
+  // If `message` was edited, updates the reply targets that quote it. If it was retracted, clears those reply
+  // targets, and cancels the user's unfinished edit of the message, if there is one.
   onTextChanged(message: Message): void {
     if (message.details?.retracted) {
       this.onDeleted([message.id]);

@@ -113,8 +113,9 @@ function LoginOrRegister({ chat, logIn, ...form }: FormProps) {
 
 const kEmptyChatPoll_ms = 3_000;
 
-// Loads the chat's information. While the chat has no accounts, the screen has no login form, so this hook
-// polls until somebody has created an account.
+// Loads the chat's information. While the chat has no accounts, the screen shows a welcome page in place of
+// the login form. During that time this hook polls, so that the login form appears without a reload once
+// somebody has created an account.
 function useChatInfo(accountLink: AccountLink | null): ChatInfo {
   const { access } = useView().app;
   const [polls, setPolls] = useState(0);
@@ -182,8 +183,8 @@ export function LoginScreen() {
     (session.kind === 'signed_out' ? session.notice : undefined) ??
     (view.isDeviceLogin.value ? 'Log in here first, then enter the code from your terminal.' : undefined) ??
     (isFollowingLink ? 'The link will open once you are logged in.' : undefined);
-  // Clear the password field when an invitation or reset link is opened, so that text typed earlier cannot become the
-  // new password unnoticed.
+  // When an invitation or reset link is opened, call closeSecondStep(), which also clears the password field.
+  // Otherwise text that was typed earlier could become the new password unnoticed.
   useLayoutEffect(() => {
     if (accountLink) closeSecondStep();
   }, [accountLink]);

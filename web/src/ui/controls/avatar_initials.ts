@@ -10,8 +10,9 @@ const hasCase = (letter: string): boolean => letter.toLowerCase() !== letter.toU
 const capital = (letter: string): string =>
   letter.toUpperCase().length === letter.length ? letter.toUpperCase() : letter;
 
-// Returns LW for "li.wei", AD for "ada" and U7 for "user17". Scripts without capitals get one letter, because
-// two would join up or overfill the circle.
+// Returns LW for "li.wei", AD for "ada" and U7 for "user17". A name in a writing system without capital
+// letters gets only one initial. Two letters would connect to each other, as in Arabic, or be too wide for
+// the avatar, as in Chinese.
 export function initialsOf(name: string): string {
   const parts = (name.match(kParts) ?? []).map((part) => part.match(kLetter) ?? []);
   const [first, last] = [parts[0]?.[0], parts.at(-1)];

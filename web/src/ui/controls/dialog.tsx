@@ -35,8 +35,9 @@ export function Dialog({
 }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const titleId = useId();
-  // The element on which the pointer went down. A click on the backdrop closes the dialog only if it also
-  // began there, so that a text selection that is dragged onto the backdrop does not.
+  // The element on which the pointer went down. A click on the backdrop closes the dialog only if the pointer
+  // also went down on the backdrop. Otherwise, dragging a text selection onto the backdrop would close the
+  // dialog.
   const pressed = useRef<EventTarget | null>(null);
   useLayoutEffect(() => {
     const before = document.activeElement;

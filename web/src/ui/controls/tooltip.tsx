@@ -39,9 +39,9 @@ export function Tooltip() {
     const keys = (event: KeyboardEvent): void => {
       if (event.key === 'Escape') hide();
     };
-    // Hide the tooltip when a link, an icon button or the user's own button in the sidebar is clicked. A
-    // touch screen reports no pointer leaving the button, so the tooltip would otherwise stay even after the
-    // view that contains the button has closed.
+    // Hide the tooltip when a link, an icon button or the sidebar's "Your profile" button is clicked. On a
+    // touch screen, no event signals that the pointer has left the button, so the tooltip would otherwise
+    // stay even after the view that contains the button has closed.
     const click = ({ target }: Event): void => {
       if (target instanceof Element && target.closest('a, .icon-button, .me')) hide();
     };

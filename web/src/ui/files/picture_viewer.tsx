@@ -36,8 +36,8 @@ function FullPicture({ file, isZoomed }: { readonly file: ShownFile; readonly is
   );
 }
 
-// Tracks the current picture and its zoom. Returns the props of the element that shows the picture, which
-// handle clicks and swipes.
+// Tracks the current picture and its zoom. The returned `stageProps` belong on the element that shows the
+// picture. They handle clicks and swipes.
 function useViewerControls(pictures: readonly ShownFile[], first: ShownFile, close: () => void) {
   const [at, setAt] = useState(pictures.indexOf(first));
   // The point to center while zoomed, as fractions of the width and height.

@@ -83,8 +83,8 @@ function Limits({ admin, usage, changed }: LimitsProps) {
   );
 }
 
-// One row in the list of the user's uploads. A deleted file keeps its row, so that the list does not move and the
-// button keeps the focus.
+// One row in the list of the user's uploads. A deleted file keeps its row, so that the list does not move and
+// the row's Delete button keeps the focus.
 function OwnUpload({ file, changed }: { readonly file: ShownFile; readonly changed: () => void }) {
   const { files } = useTeam();
   const [isConfirming, setConfirming] = useState(false);

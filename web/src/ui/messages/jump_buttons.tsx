@@ -15,8 +15,8 @@ interface JumpProps {
   readonly viewport: ListViewport;
 }
 
-// A jump button disappears once it has been pressed. Move the focus to the message list, so that it is not
-// lost.
+// A jump button disappears once it has been pressed. Move the focus to the message list, so that the focus is
+// not lost with the button.
 function keepFocus({ currentTarget: button }: { readonly currentTarget: HTMLElement }): void {
   if (document.activeElement === button)
     button.closest('.log-frame')?.querySelector<HTMLElement>('.log')?.focus({ preventScroll: true });
@@ -24,8 +24,9 @@ function keepFocus({ currentTarget: button }: { readonly currentTarget: HTMLElem
 
 function NextMention({ timeline, viewport, count }: JumpProps & { readonly count: number }) {
   const view = useView();
-  // The id of the last mention that the button jumped to. Mentions stay unread if marking as read is off, so
-  // the button would otherwise jump to the same one again.
+  // The id of the last mention that the button jumped to. If the user has turned off the setting "Mark
+  // messages as read when I see them", a mention stays unread after the jump. Without this id, the button
+  // would then jump to the same mention again.
   const visited = useRef(0n);
   const jump = (): void => {
     const mentions = viewport.mentionsOutside();
@@ -46,8 +47,9 @@ function NextMention({ timeline, viewport, count }: JumpProps & { readonly count
   );
 }
 
-// The unread count of a direct conversation includes replies in threads, whose first messages may be far from
-// the visible messages. This button opens the next of those threads.
+// The unread count of a direct conversation includes unread replies in threads. Those replies can be hard to
+// find, because a thread's first message may be far from the visible messages. This button opens the next
+// thread that has unread replies.
 function NextDirectThread({ timeline, viewport }: JumpProps) {
   const view = useView();
   // Leave out the newest message's thread while that message is on screen. The message shows its own unread replies,

@@ -2,8 +2,9 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ShownMessage } from '../../model/contract/messages';
 
-// Lets the arrow keys move the focus between messages. `active` is the key of the message that has the focus
-// or had it last. The other messages keep their toolbars and reactions out of the tab order.
+// Lets the arrow keys move the focus between messages. `active` identifies the message that has the focus or
+// had it last, by its `data-key` attribute. The other messages keep their toolbars and reactions out of the
+// tab order.
 export function useArrowNavigation(scroller: { readonly current: HTMLElement | null }) {
   const [active, setActive] = useState<string | null>(null);
   const keys = (event: KeyboardEvent): void => {

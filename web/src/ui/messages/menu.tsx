@@ -29,8 +29,9 @@ export function Menu({ title, near, close, children }: MenuProps) {
   );
 }
 
-// `act` runs only after the menu has closed. Copying text and focusing the composer need the focus, which
-// cannot leave the menu while it is open as a modal dialog.
+// Returns a menu item that closes the menu and only then runs its action, `act`. Some actions must move the
+// focus, for example to copy text or to focus the composer. The menu is a modal dialog, so the focus cannot
+// leave it until it has closed.
 export function menuItem(icon: ComponentChild, label: string, close: () => void, act: () => void) {
   return (
     <button

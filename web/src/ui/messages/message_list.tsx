@@ -159,8 +159,9 @@ function ListStart({
   );
 }
 
-// Shows below the last message how many messages are unsent. Its space is always reserved and its text
-// appears only after a second, so a quick send moves nothing.
+// A line below the last message that shows the number of unsent messages. The line takes up its space even
+// when it is empty, so the list does not shift when the text appears. The text appears only after a second,
+// so it stays hidden if a message is sent quickly.
 function UnsentCount({ messages }: { readonly messages: readonly ShownMessage[] }) {
   const waiting = messages.filter(isUnsent);
   return (
@@ -203,16 +204,17 @@ function useViewport(timeline: Timeline) {
   const view = useView();
   const scroller = useRef<HTMLDivElement>(null);
   const content = useRef<HTMLDivElement>(null);
-  // The callback decides whether a jump in this list may take the keyboard focus. A thread's list always may,
-  // and the conversation's list only while no thread is open. An open thread thus keeps the focus when the
-  // conversation jumps to the thread's first message.
+  // ListViewport's second argument decides whether a jump in this list may take the keyboard focus. A jump in
+  // a thread's list may always take the focus. A jump in the conversation's list may take it only while no
+  // thread is open. An open thread thus keeps the focus when the conversation jumps to the thread's first
+  // message.
   const viewport = useMemo(
     () => new ListViewport(timeline, () => timeline.threadId !== undefined || view.thread.peek() === null),
     [timeline],
   );
   const messages = timeline.messages.value;
-  // Render the first rows only once the Markdown parser has loaded, because their heights would otherwise
-  // change then.
+  // Delay the first rendering of the rows until the Markdown parser has loaded. Rows that were rendered
+  // earlier would change their heights when the parser arrives.
   const isReady = useMarkdownReady(messages) || viewport.range.rendered.length > 0;
   const renders = viewport.renders.value;
   const rendered = viewport.beforeRender(isReady ? messages : kNoMessages, timeline.start.value);

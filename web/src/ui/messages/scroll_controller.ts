@@ -3,11 +3,12 @@
 // correction twice.
 //
 // The list's render function runs before the DOM changes, and calls `measure` to record where the messages
-// are. After the DOM has changed, but before the frame is painted, `restore` scrolls by the difference.
+// are. After the DOM has changed, but before the frame is painted, `restore` checks how far the messages have
+// moved, and scrolls the list by that distance.
 import { anchorsOf, scrollCorrection, isAtEnd, type Anchor, type ItemPosition } from './scroll_anchoring';
 
-// Returns the positions of the visible messages. A binary search finds the first, so that few of the
-// messages outside the viewport need to be measured.
+// Returns the positions of the visible messages. A binary search finds the first visible message, which
+// avoids measuring most of the messages outside the viewport.
 function visiblePositions(scroller: HTMLElement): ItemPosition[] {
   const elements = scroller.querySelectorAll<HTMLElement>('[data-key]');
   const { top: edge, bottom: end } = scroller.getBoundingClientRect();
@@ -30,8 +31,8 @@ const sizeOf = ({ clientWidth, clientHeight, scrollHeight }: HTMLElement): strin
   [clientWidth, clientHeight, scrollHeight].join();
 
 export class ScrollController {
-  // Whether the rendered rows include the conversation's newest message. Only then does the list stick to its
-  // end.
+  // Whether the rendered rows include the conversation's newest message. Only then does a list that is
+  // scrolled to the bottom stay at the bottom when rows are added.
   reachesNewest = true;
   private scroller_: HTMLElement | null = null;
   private anchors_: Anchor[] = [];

@@ -1,5 +1,5 @@
 // The current time for labels such as "Today". It is updated at midnight and when the tab becomes visible,
-// which is enough because no label counts seconds.
+// which is enough because those labels change only when the date changes.
 import { signal } from '@preact/signals';
 import { msToNextDay } from '../text/time_format';
 
