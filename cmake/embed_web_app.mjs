@@ -1,8 +1,9 @@
 // Usage: embed_web_app.mjs DIST OUT HEADER FUNCTION
 //
-// Generates OUT/embedded_web_app.cc, which embeds a page's files from the folder DIST. Each file is embedded as it is, and
-// also compressed with brotli and with gzip if that makes it smaller. The source defines FUNCTION, a qualified name that
-// HEADER declares, to return the files.
+// Generates OUT/embedded_web_app.cc, which embeds the built files of a web page from the folder DIST. Each
+// file is embedded as it is, and also compressed with brotli and with gzip if that makes it smaller. The
+// generated file defines a function that returns the embedded files. FUNCTION is that function's qualified
+// name, and HEADER is the header that declares it.
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { extname, join, resolve } from 'node:path';

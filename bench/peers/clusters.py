@@ -193,8 +193,8 @@ def rabbitmq(folder: Path, count: int) -> Iterator[Cluster]:
                                 env=shared, cwd=folder, capture_output=True, text=True, check=False)
         if result.returncode != 0:
             raise ChildProcessError(f"RabbitMQ's nodes did not form a cluster: {result.stdout}{result.stderr}")
-        # Cluster.servers must list the leader first. The load generator creates the queue on the first node, so that
-        # node becomes the queue's leader.
+        # Cluster.servers must list the leader first. The first node will be the queue's leader, because the load
+        # generator creates the queue on that node.
         yield Cluster([f"127.0.0.1:{port}" for port in client], nodes.ids())
 
 

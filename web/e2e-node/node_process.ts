@@ -11,8 +11,9 @@ import { freeze } from './freeze';
 export const kParleyd =
   process.env['PARLEYD'] ?? fileURLToPath(new URL('../../build/release/parleyd', import.meta.url));
 
-// Makes a node hash passwords cheaply (tests/support/cheap_password_preload.cc). If the library has not been built,
-// the tests still pass, but take longer.
+// The path of a library that makes password hashing cheap in a node
+// (tests/support/cheap_password_preload.cc). If the library has not been built, the tests still pass, but
+// take longer.
 const kCheapPasswordLibrary = resolve(kParleyd, '../tests/libparley_cheap_password_preload.so');
 
 // Each address has the form host:port.

@@ -126,8 +126,9 @@ test('a half-typed mention is not looked up while the members are still loading'
   await chat.room(name).click();
   await expect(composer).toBeFocused();
 
-  // The composer checks mentions 250 ms after the last keystroke. Delay the list of members beyond that time,
-  // so that the check is due before any suggestion can be shown.
+  // The composer looks up the mentioned names 250 ms after the last keystroke. Its suggestions for a
+  // half-typed name come from the list of members. Delay that list by more than 250 ms, so that the lookup is
+  // due before any suggestion can be shown.
   await page.route('**/parley.v1.RoomService/ListMembers', async (route) => {
     await delay(700);
     await route.continue().catch(() => undefined); // The web app may have abandoned this attempt meanwhile.

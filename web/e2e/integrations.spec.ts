@@ -1,4 +1,4 @@
-// Tests of Web Push, the guide to installing the app, hooks and bots, against one node. The push service and the
+// Tests hooks, bots, Web Push and the app's installation guide against one node. The push service and the
 // hooks' receiver run on loopback.
 import { once } from 'node:events';
 import { createServer } from 'node:https';
@@ -38,7 +38,8 @@ const choose = (within: Locator, name: string): Promise<void> =>
   within.getByRole('radio', { name, exact: true }).click();
 
 // Runs in the service worker. A browser lets the worker open a window only after a real click, and a test cannot click
-// a notification. So this script dispatches the click event, and returns the URL that the worker asks to open.
+// a notification. So this script dispatches a synthetic click event, and replaces openWindow() with a stub.
+// The script returns the URL that the worker passes to the stub.
 const kClickNotification = `new Promise(async (resolve) => {
   clients.openWindow = async (url) => resolve(url);
   const [notification] = await registration.getNotifications();

@@ -95,8 +95,9 @@ test('a link marks nothing as read, and messages that were read just before leav
   await chat.send('seen');
   await expect.poll(stored).toEqual([0, 0]);
 
-  // The app waits a few seconds before it sends the next read position, so the server cannot show yet that
-  // the message was seen. Watch the unread count in the tab's title instead, which changes at once.
+  // Ann sees the next message only when her tab gets the focus again. The app then waits a few seconds before
+  // it sends her new read position, so the server cannot show at once that she has seen the message. Check
+  // the unread count in the tab's title instead, which changes immediately.
   await chat.page.evaluate(() => (document.hasFocus = () => false));
   await ben.post(roomId, `@${ann.name} two`);
   await expect(chat.page).toHaveTitle(/^\(1\)/);

@@ -31,8 +31,8 @@ export function isDownAfter(steps: readonly Step[], server: number): boolean {
   return steps.findLast((step) => 'server' in step && step.server === server)?.action === 'crash';
 }
 
-// Returns a message text that the steps do not use yet. The server's correctness checks identify a chat
-// message by its text.
+// Returns a message text that the steps do not use yet. Each send needs a different text, because the lab's
+// checkers identify a chat message by its text.
 export function unusedText(steps: readonly Step[]): string {
   const used = new Set(steps.flatMap((step) => (step.action === 'send' ? [step.text] : [])));
   let number = used.size + 1;

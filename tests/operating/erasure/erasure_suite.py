@@ -34,8 +34,9 @@ class Erasure(CliTest):
         """
         first, edited, name, content = texts = [f"{mark}{part}qx" for part in ("first", "edited", "name", "content")]
         (self.folder / f"c{name}").write_text(content)
-        # The search index omits the prefix that neighboring words share. The different first letters (a, b and c) keep
-        # each text whole in the index, so that a search of the file's bytes finds it.
+        # The search index stores its words in sorted order, and omits the prefix that a word shares with the previous
+        # word. The texts all begin with `mark`, so a different letter (a, b or c) is put in front of each indexed text.
+        # The index then stores each text whole, and the test can find the text in the bytes of the index's file.
         sent = self.json_rows(user, "send", "--file", f"c{name}", place, f"a{first}")[-1]
         self.run_as(user, "edit", sent["message"]["id"], f"b{edited}")
         for node in self.nodes.ids:

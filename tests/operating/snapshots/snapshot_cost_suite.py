@@ -31,8 +31,9 @@ class SnapshotCost(ProgramTest):
         pages = installed.stat().st_size / PAGE_BYTES
         sending, receiving = sender.average_since(sender_before, pages), receiver.average_since(receiver_before, pages)
         print(f"for each of {pages:.0f} pages, at the sender: {sending}; at the receiver: {receiving}")
-        # The limits are for one database page, which holds about 26 messages. They allow for the heartbeats of about 20
-        # seconds, in case the machine is busy, but not for an additional allocation per message.
+        # The limits are for one database page, which holds about 26 messages. The measured costs include heartbeats,
+        # which add up if a busy machine slows the transfer. The limits leave room for about 20 seconds' worth of
+        # heartbeats, but not for an additional allocation per message.
         self.assertLess(sending.allocations, 25)
         self.assertLess(receiving.allocations, 36)
         self.assertLess(sending.socket_calls, 2)

@@ -23,8 +23,8 @@ from seaweedfs import KEY_ID, SECRET, SeaweedFsTest
 FILES = int(sys.argv[1] if sys.argv[1:] else 10_000)
 CLIENTS = 8
 MOVE_TIMEOUT_S = 3_600
-# The fraction of all chunks that the move copies between two kills of a node. The kills alternate between the leader
-# and a random node.
+# Before each kill of a node, the test waits until this fraction of all chunks has been copied since the previous kill.
+# The kills alternate between the leader and a random node.
 KILL_AFTER_RATIO = 0.12
 
 

@@ -1,5 +1,5 @@
-// A TCP proxy between a browser and a node that can drop the response to one request. The connection stays
-// open, as on a network that drops packets, so the browser sees no error.
+// A TCP proxy between a browser and a node. The proxy can drop the response to one request. The connection
+// stays open, as on a network that drops packets, so the browser sees no error.
 import { createServer, connect, type Server, type Socket } from 'node:net';
 
 const kLongestNeedle_bytes = 256;

@@ -1,5 +1,5 @@
-// Creates and connects all parts of the model that belong to the logged-in account. It is created at login
-// and closed at logout.
+// AccountModel creates and connects all parts of the model that belong to the logged-in account. An
+// AccountModel is created at login and closed at logout.
 import { batch, computed, effect } from '@preact/signals';
 
 import { pause, type FailoverCaller } from '../api/failover_caller';
@@ -94,8 +94,9 @@ export class AccountModel implements FeedHandler {
   constructor(context: AccountContext) {
     this.#context = context;
     const { platform, caller, store, account } = context;
-    // If the store is private to this tab, no other tab can send its messages, so this tab must be its own
-    // leader.
+    // `store` holds the outbox, which the leader tab sends. If `store` is private to this tab, no other tab
+    // can read this tab's outbox. This tab is then disconnected from the other tabs, so that it becomes its
+    // own leader tab.
     this.#tabs = new TabGroup(
       store.isShared ? platform : { ...platform, channel: disconnectedChannel },
       account.toString(),
@@ -433,9 +434,9 @@ export class AccountModel implements FeedHandler {
     this.#reloadSoon();
   }
 
-  // Deletes the cached pages of messages if a day has passed since their last deletion, or #discardCopies()
-  // has been called. The age limit is needed because no event reports the messages that were erased while the
-  // web app was closed.
+  // Deletes the cached pages of messages if #discardCopies() has been called, or if they were last deleted at
+  // least a day ago. The daily deletion is needed because the web app receives no events for messages that
+  // were erased while it was closed.
   #expireMessageCache(): void {
     const {
       platform: { keyValue },
@@ -452,9 +453,9 @@ export class AccountModel implements FeedHandler {
     return `parley.cacheClearedAt.${this.#context.account.toString()}`;
   }
 
-  // Reloads everything after a short delay. This is needed after an import, a rename or an erasure, because the event
-  // does not contain all the changed data. An import or an erasure can cause events for many conversations within a
-  // second, and the delay lets those events share one reload.
+  // Reloads everything after a short delay. This is needed after an import, a rename or an erasure, because
+  // the events for those operations do not contain all the changed data. An import or an erasure can cause
+  // events for many conversations within a second, and the delay lets those events share one reload.
   #reloadSoon(): void {
     if (this.#timers.has('all')) return;
     const timer = setTimeout(() => {

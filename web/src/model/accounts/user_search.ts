@@ -1,5 +1,7 @@
-// Searches for users by name. The API method ListAccounts matches only globs. So the search requests all
-// names that contain the typed letters in order, and filters the results locally.
+// Searches for users by name. The search ignores punctuation, so "liwei" must find li.wei. The API method
+// ListAccounts matches only globs, which cannot express that rule. The search therefore requests all names
+// that contain the typed letters in order, with a glob such as `*l*i*w*e*i*`. It then keeps the names that
+// have nothing but punctuation between those letters.
 import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
 import type { ClusterReader } from '../common/cluster_reader';
 import { isGlob, kBotSuffix, lettersOf, spellingsOf } from '../common/names';
@@ -9,8 +11,8 @@ import type { Outcome, Person } from '../contract/common';
 
 const kResultsPerPage = 50;
 const kPageSize = 500;
-// The most typed letters that go into a glob. The glob has a `*` around each letter, and the API accepts at
-// most 64 characters.
+// The maximum number of typed letters that go into a glob. The glob has a `*` around each letter, and the API
+// accepts at most 64 characters.
 const kMaxLetters = 31;
 // After reading this many pages from the API, a call of loadMore() returns the matches that it has found so
 // far.
@@ -22,15 +24,15 @@ interface GlobQuery {
   readonly matches: (name: string) => boolean;
 }
 
-// Returns the queries in ranking order: names that start with the text, names that contain it, and then other
-// spellings.
+// Returns the queries in ranking order: names that start with the typed text, then names that contain the
+// text, and then names that contain another spelling of the text, such as "juerg" for "Jürg".
 function globQueriesFor(typed: string): GlobQuery[] {
   if (isGlob(typed))
     return [{ pattern: typed.trim().toLowerCase(), pageSize: kResultsPerPage, matches: () => true }];
   const [first = '', ...others] = spellingsOf(typed);
   if (first === '') return [{ pattern: '*', pageSize: kResultsPerPage, matches: () => true }];
-  // Apart from punctuation, which spellingsOf() removes, account names contain only a to z and 0 to 9. If any other
-  // character remains, no name can match.
+  // `first` is the typed text without punctuation. Apart from punctuation, account names contain only a to z
+  // and 0 to 9. So if `first` contains any other character, no name can match.
   if (!/^[a-z0-9]+$/u.test(first)) return [];
   const inOrder = (letters: string): string => `${Array.from(letters.slice(0, kMaxLetters)).join('*')}*`;
   // Whether the first query returns this name, so that the second query can skip it. Two things must hold:

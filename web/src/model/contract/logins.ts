@@ -30,8 +30,9 @@ export interface LoginMethods {
 
 export interface AddedFactor {
   readonly recoveryCodes: readonly string[]; // Empty unless this is the account's first factor.
-  // Switches to the new session if the factor has completed a pending login. Call this after the user has saved the
-  // recovery codes, because the switch closes the login screen.
+  // If the user added the factor during a pending login, that login is now complete and has a session. This
+  // method then switches to that session. Call it only after the user has saved the recovery codes, because
+  // the switch closes the login screen, which shows those codes.
   finish(): Promise<void>;
 }
 

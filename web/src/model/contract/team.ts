@@ -20,7 +20,7 @@ export interface People {
   // Marks these users as on screen, which keeps their profiles fresh, until the returned function is called.
   show(ids: readonly bigint[]): () => void;
   // Refetches the profiles on screen, except those fetched in the last 10 seconds. Call it periodically,
-  // because no event reports who is online.
+  // because a profile shows whether its user is online, and the cluster sends no event when that changes.
   refresh(): void;
   find(name: string): Promise<Outcome<Profile>>; // Takes an exact account name.
   // Changes the user's own profile.
@@ -62,14 +62,15 @@ export interface Rooms {
   // Increases whenever one of those rooms or its member list changes.
   readonly changes: ReadonlySignal<number>;
   wasDeleted(id: bigint | undefined): boolean; // Whether this tab has received the event of the room's deletion.
-  // Reloads the user's rooms. Events normally keep them up to date. Before state format 5, however, no event reports
-  // that the user has become a room's owner because its last owner left.
+  // Reloads the user's rooms. Events normally keep them up to date. There is one exception before state
+  // format 5: if a room's last owner leaves and the user becomes the new owner, the user gets no event about
+  // that change.
   refresh(): Promise<void>;
   browse(): Promise<Outcome<readonly Room[]>>;
   // Finds a room by `id` if that is given, and otherwise by its current or a former name.
   find(name: string, id?: bigint): Promise<Outcome<Room>>;
-  // Finds or creates the group of the user and 2 to 8 other accounts. When the call returns,
-  // App.conversations contains the group.
+  // Finds or creates the group that consists of the user and `people`, who must be 2 to 8 other accounts.
+  // When the call returns, App.conversations contains the group.
   openGroup(people: readonly bigint[]): Promise<Outcome<Room>>;
   members(id: bigint): Promise<Outcome<readonly RoomMember[]>>;
   create(room: RoomSettings & { readonly hidesPast: boolean }): Promise<Outcome<bigint>>;
@@ -102,8 +103,8 @@ export interface MessageLocation {
 
 export interface Messages {
   locate(id: bigint): Promise<Outcome<MessageLocation>>; // Finds where to open a message's permanent link.
-  // Returns the message that a link points to, and loads it if necessary. Returns undefined while it loads, and
-  // if it was deleted or is in none of the user's conversations. Reactive: reads a signal.
+  // Returns the message that a link points to, and loads it if necessary. Returns undefined if the message is
+  // still loading, was deleted, or is in none of the user's conversations. Reactive: reads a signal.
   linked(id: bigint): ListedMessage | undefined;
   edit(id: bigint, body: string): Promise<Outcome>;
   retract(id: bigint): Promise<Outcome>;

@@ -1,7 +1,8 @@
 // Loads the messages of an open conversation or thread: the first page, older and newer pages, the messages
-// around the target of a jump, and everything again after missed events. Events that are newer than a
-// response may arrive before it, so they are applied to the response. A response from a lagging node never
-// replaces messages with older versions.
+// around the target of a jump, and everything again after missed events. An event can arrive while a response
+// is still on its way, and that response may lack the event's change. The loader therefore applies such
+// events again after it has loaded the response. A response from a lagging node never replaces messages with
+// older versions.
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { batch, effect, signal } from '@preact/signals';
 
@@ -36,8 +37,9 @@ import type { TimelinePeer } from './timeline_peer';
 export const kMaxPageSize = 500;
 const kRetryDelay_ms = 1_500;
 const kMaxRetryDelay_ms = 6_000;
-// Cached messages are shown only if the first load fails or takes longer than this. Otherwise every conversation
-// would be rendered twice, from the cache and then from the response, which is slow.
+// Cached messages are shown only if the first load fails or takes longer than this. Showing them at once
+// would be slow, because every conversation would be rendered twice: from the cache, and then from the
+// response.
 const kCacheFallback_ms = 150;
 
 const sourceOf = ({ asOf }: ListMessagesResponse): ResponseSource => ({
@@ -154,9 +156,9 @@ export class MessageLoader {
   async reload(): Promise<boolean> {
     const load = ++this.#loads;
     const isSuperseded = (): boolean => load !== this.#loads || this.#lifetime.signal.aborted;
-    // `loaded` returns the messages that this reload must fetch again. It is empty in the first load, even if
-    // cached messages are shown, because fetching back to those could mean fetching the many messages that
-    // were sent since they were cached.
+    // `loaded` returns the messages that this reload must fetch again. In the first load it returns no
+    // messages, even if cached messages are shown. The cache may be old, and to reach the cached messages,
+    // the reload would have to fetch every message that was sent after them.
     const loaded = (): readonly Message[] =>
       this.#guard.hasLoaded ? this.#messages.mainWindow.peek().all : [];
     try {
@@ -297,8 +299,10 @@ export class MessageLoader {
     return true;
   }
 
-  // The effect of every event on the messages can be computed, so a response is complete if all later events are
-  // buffered.
+  // Whether using the response from `source` could undo a change that the timeline already shows. The guard
+  // must know whether the response is "complete", which means that the buffered events can bring it up to
+  // date. The timeline can apply any event to its messages without another request. So a response is complete
+  // whenever the feed still has all events after the response's position.
   #isRollback(source: ResponseSource): boolean {
     return this.#guard.isRollback({ ...source, isComplete: this.#context.feed.hasAllSince(source.position) });
   }
@@ -319,8 +323,8 @@ export class MessageLoader {
     return true;
   }
 
-  // Replaces the main window with the pages of a reload, which are ordered newest first. `asOf` is their
-  // lowest position.
+  // Replaces the main window with the pages of a reload, which are ordered newest first. Each page was read
+  // at some log position, and `asOf` is the lowest of those positions.
   #replace(pages: readonly ListMessagesResponse[], asOf: bigint): void {
     const { mainWindow } = this.#messages;
     const response = pages.flatMap(({ messages }) => messages).reverse();
@@ -329,8 +333,9 @@ export class MessageLoader {
     const source = { position: asOf, clusterId: clusterIdOf(pages[0]?.asOf) };
     const isSameCluster = this.#guard.isSameCluster(source.clusterId);
     const all = isSameCluster ? [...response, ...this.#newerThan(response, asOf)] : response;
-    // In the first load, start from an empty window. Otherwise the range of the cached messages would decide
-    // which of the new messages are shown.
+    // In the first load, start from an empty window. The main window may already show cached messages, and
+    // replacedBy() keeps the shown range in place. Without the empty window, the cached messages would
+    // therefore decide which of the new messages are shown.
     const before = this.#guard.hasLoaded ? mainWindow.peek() : MessageWindow.empty;
     if (!isSameCluster) this.#messages.clearJoins();
     this.#guard.recordLoad(source);
@@ -346,9 +351,10 @@ export class MessageLoader {
     this.#applyLaterEvents(source);
   }
 
-  // Returns the loaded messages that are newer than the response, so that they are kept when the response
-  // replaces the list. Applying later events would not restore all of them: a message that the user has just
-  // sent may be known only from the send's response, because its event has not arrived yet.
+  // `response` holds the messages that a reload has fetched. Returns the loaded messages that are newer than
+  // `response`, so that they are kept when `response` replaces the list. Applying later events would not
+  // restore all of them. For example, the user may have just sent a message that the node has acknowledged,
+  // but whose event has not arrived yet.
   #newerThan(response: readonly Message[], asOf: bigint): readonly Message[] {
     const newest = response.at(-1)?.id ?? 0n;
     return this.#messages.mainWindow.peek().all.filter((message) => message.id > asOf && message.id > newest);

@@ -1,5 +1,6 @@
 // One open thread. Its replies are loaded, shown and sent like the messages of a conversation. This file adds
-// the thread's first message, following, and the thread's own read position.
+// what only a thread has: its first message, whether the user follows the thread, and the user's read
+// position in the thread.
 import { batch, computed, signal } from '@preact/signals';
 
 import {
@@ -70,9 +71,10 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     super.close();
   }
 
-  // Reloads the thread's state from `position` or later. Called by AccountModel.reload(). The refetcher repeats a load
-  // until it reaches the highest position requested so far. A restore from a backup can lower the positions, so this
-  // method resets that target.
+  // Reloads the thread's state from `position` or later. Called by AccountModel.reload(). The refetcher
+  // normally repeats a load until a response reaches its target, which is the highest position requested so
+  // far. After a restore from a backup, the cluster's log may end far below that target. This method
+  // therefore resets the target to `position`.
   override restart(position: bigint): void {
     void this.#refetcher.restart(position);
   }

@@ -13,8 +13,9 @@ import { useView, type View } from '../state/view_state';
 import { kNameRule, nameProblem, normalizeName } from './account_validation';
 import { LoginLayout } from './login_screen';
 
-// Returns to the place from which the user left for the provider. If that was an invitation or reset link that
-// the login has used, goes to the start screen.
+// Navigates back to the screen that the user was on before going to the provider. If the user came from an
+// invitation or reset link, and the login has used up that link, this function opens the start screen
+// instead.
 function leave(view: View, request: SsoRequest | undefined, hasSucceeded: boolean): void {
   const isLinkUsedUp = hasSucceeded && request?.linkCode !== undefined;
   history.replaceState(null, '', (!isLinkUsedUp && request?.fragment) || '#/');

@@ -1,5 +1,6 @@
-// The composer, in which the user writes a message. The model owns the draft, the reply target and the edit,
-// so they survive this view, a reload and a failover.
+// The composer, in which the user writes a message. The model owns the draft, the reply target and any edit
+// in progress. They are therefore kept when this view closes, when the page is reloaded, and during a
+// failover.
 import { useEffect, useState } from 'preact/hooks';
 import type { ThreadTimeline, Timeline } from '../../model/contract/messages';
 import { useRoomTitle } from '../controls/avatar';
@@ -210,8 +211,8 @@ export function Composer(props: ComposerProps) {
   const refocus = (): void => {
     if (!isTouch()) input.current?.focus();
   };
-  // Insert the emoji after a timeout, because the textarea can take the focus only once the picker has
-  // closed.
+  // Inserting text moves the focus to the textarea, which is possible only once the emoji picker has closed.
+  // So insert the emoji after a timeout.
   const insert = (emoji: string): void => {
     setTimeout(() => input.current && replaceSelection(input.current, emoji));
   };

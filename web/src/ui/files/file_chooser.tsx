@@ -32,8 +32,9 @@ export function FileChooser({ onFiles, button, ...inputProps }: FileChooserProps
   );
 }
 
-// Returns the event's files, or undefined if it has none. A paste that also has HTML and plain text counts as
-// text, because office programs add a picture of the copied text.
+// Returns the event's files, or undefined if it has none. Also returns undefined for a paste that has both
+// HTML and plain text besides its files. When the user copies text in an office program, that program also
+// puts a picture of the text on the clipboard, and the picture must not become an attachment.
 export function filesOf(event: ClipboardEvent | DragEvent): File[] | undefined {
   const data = 'dataTransfer' in event ? event.dataTransfer : event.clipboardData;
   if (!data?.types.includes('Files')) return undefined;

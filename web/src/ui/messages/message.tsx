@@ -1,5 +1,5 @@
-// One message in a list. Rooms and threads show it as a full-width row below its sender's name, and direct
-// conversations as a bubble.
+// One message in a list. Rooms and threads show it as a full-width row below its sender's name, and a direct
+// conversation shows it as a bubble.
 import { Component } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ShownMessage } from '../../model/contract/messages';
