@@ -41,8 +41,9 @@ first_free_port() {
 }
 
 # Prints the start of a block of 100 ports in which the client and peer ports of all nine possible nodes are free.
-# All 18 ports must be free, because a single free port may belong to a stopped node of another cluster. The other
-# nodes of that cluster keep dialling the port, and would reach one of our nodes.
+# If any of these 18 ports is in use, another cluster may be running in the block, so the whole block is skipped. A free
+# port in such a block may belong to a stopped node of that cluster. That cluster's running nodes keep dialling the
+# port, and would reach our node if we used it.
 first_free_port_block() {
   local first offset
   for ((first = 7700; first < 60000; first += 100)); do

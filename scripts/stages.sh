@@ -4,9 +4,10 @@
 # A stage is a string "NAME | BUDGET | COMMAND" or "NAME | BUDGET | COMMAND | TRACK". The budget is a target in minutes,
 # for two cores and an empty compiler cache. A stage that exceeds its budget is marked in the table, but does not fail.
 #
-# The stages without a track run one after the other in the foreground. A track is a background job that runs all stages
-# with its name, in order. It starts when the foreground reaches its first stage, and prints each stage's output when
-# that stage ends. The track named "idle" has the lowest priority, so it uses only CPU time that the others leave.
+# The stages without a track run one after the other in the foreground. A track is a background job. Stages that have
+# the same TRACK field run in the same job, in order. The job starts when the foreground reaches the first of those
+# stages in the list. The job prints each stage's output when that stage ends. The track named "idle" has the lowest
+# priority, so it uses only CPU time that the others leave.
 #
 # If a foreground stage with "install" or "build" in its name fails, the later stages are skipped. After any other
 # failure they still run.

@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # ./dev test and ./dev sim. scripts/stages.sh explains the format of the stage lists.
 #
-# The tests often wait, so the stages of the web app run beside those of the server, one after the other in a background
-# job (a "track"). That track starts only after the fault tolerance suite, which measures how long a cluster is
-# unavailable and so must not compete for the CPU.
+# The tests often wait and leave the CPU idle. To use that time, a background job (a "track") runs the web app's stages
+# while the server's stages run in the foreground. The track runs one stage at a time. It starts only after the fault
+# tolerance suite, which measures how long a cluster is unavailable and so must not compete for the CPU.
 
 # The process suites and the browser tests that plain `./dev test` runs. --all adds the others.
 core_suites=(main_suite persistence_suite fault_tolerance_suite)
@@ -76,8 +76,8 @@ test_core_browser_spec() { run_playwright journey "$core_browser_spec" --grep-in
 test_other_browser_specs() { run_playwright other --grep-invert "@long|$core_browser_spec"; }
 test_views_and_long_browser_specs() { npm_run test:look && run_playwright long --grep @long; }
 
-# Runs one journey through the web app in WebKit, Safari's engine. It uses /usr/bin/python3, because another Python on
-# the PATH could not import Debian's Selenium package.
+# Runs one end-to-end test of the web app in WebKit, Safari's engine. The command names /usr/bin/python3, because the
+# first python3 on the PATH may be another installation, which would not find Debian's Selenium package.
 test_webkit() { xvfb-run -a /usr/bin/python3 -B tests/clients/webkit_journey.py build/release; }
 
 test_selection() {

@@ -46,9 +46,9 @@ import prefilled_cluster
 ROOT = Path(__file__).resolve().parents[2]
 PEERS = {"etcd": clusters.etcd, "rabbitmq": clusters.rabbitmq}
 GRPC_CLIENTS = ["lean", "stock"]
-# For this long after a session has made a single read or write, a Parley node throttles the bulk sends of other
-# sessions to about 32 messages at a time (src/service/limits/recent_callers.h). Before it measures bulk sends, the
-# benchmark therefore waits until any throttling that an earlier load caused has ended.
+# For this long after a session has made an ordinary (not bulk) read or write, a Parley node throttles the bulk sends of
+# other sessions to about 32 messages at a time (src/service/limits/recent_callers.h). Before it measures bulk sends,
+# the benchmark therefore waits until any throttling that an earlier load caused has ended.
 BULK_THROTTLE_S = 10
 COLUMNS = {"operations_per_s": "operations/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms", "cpu_us": "CPU, µs",
            "clients_cpu_us": "clients' CPU, µs", "later_cpu_us": "later CPU, µs"}

@@ -25,8 +25,8 @@ MACHINE_PATHS = re.compile(r"(?<![\w.])/(home|root|work)/\w")
 LOCALE_CASE_FUNCTIONS = re.compile(r"\b(tolower|toupper|strcasecmp|strncasecmp|strcasestr)\b")
 LOCALE_CLASS_FUNCTIONS = re.compile(r"\bis(alnum|alpha|blank|cntrl|graph|lower|print|punct|space|upper)\b")
 SLEEPS = re.compile(r"\b(sleep_for|sleep_until|usleep|nanosleep|sleep_unless_stopped|absl::SleepFor)\b|(?<![\w.:>])sleep\(")
-# Tests wait for a condition with wait_until, which may sleep between two polls. The tests of the sleep function itself
-# must sleep too.
+# Tests must not sleep, except in these files. wait_until, with which tests wait for a condition, sleeps between two
+# polls. interruptible_sleep_test tests the sleep function itself.
 SLEEPS_ALLOWED = re.compile(r"(^|/)(wait_until|interruptible_sleep_test)\.(h|cc)$")
 
 # Matches literals and comments, whose braces and semicolons must not be taken for code.

@@ -180,8 +180,9 @@ class Setup(ProgramTest):
     def test_registration_is_closed_before_the_node_first_serves_its_port(self):
         host = self.first
         os.mkfifo(self.folder / "log")
-        # The log is a FIFO, so `parley setup` blocks just before it starts the node, until this test opens the FIFO.
-        # Meanwhile the test starts the node itself, and checks that registration is closed already.
+        # `parley setup` opens the `--log` file just before it starts the node. That file is a FIFO here, so the command
+        # blocks at that point until this test opens the FIFO too. Meanwhile the test starts the node itself, and checks
+        # that registration is closed already.
         with subprocess.Popen([str(word) for word in (BUILD / "parley", "setup", *host.flags, *host.domain, "--log", self.folder / "log")],
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as process:
             next(line for line in process.stderr if "Starting the node" in line)
@@ -237,8 +238,8 @@ class Setup(ProgramTest):
                 next(line for line in process.stderr if step in line)
                 process.send_signal(stop)
                 rest = process.stderr.read()
-            # On a busy machine the signal may arrive only after the node has started. Nothing is undone then, so the
-            # undo is checked only if no node is running.
+            # After SIGINT, `parley setup` undoes its changes, unless the node has already started. On a busy machine
+            # the signal may arrive that late, so check that the changes were undone only if no node is running.
             if stop == signal.SIGINT and not host.pid():
                 self.assertIn("as it was before", rest)
                 self.assertEqual((process.returncode, host.files()), (-signal.SIGINT, before))

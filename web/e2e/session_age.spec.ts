@@ -71,8 +71,9 @@ test('ending a session from the list of push devices asks for the password again
   await admin.client(LoginService).setLoginPolicy({ maxSessionHours: 100 });
   const ann = await person('ann');
   const chat = await open({ as: ann });
-  // The node refuses a subscription whose address it is not allowed to call. This test sends no push, so it borrows
-  // the address of the single sign-on provider, which is allowed.
+  // The node accepts a subscription only if the node may send requests to the subscription's endpoint. The
+  // node may send requests to the single sign-on provider, so this test uses the provider's address as the
+  // endpoint. The test sends no push.
   await ann.client(PushService).subscribePush({
     endpoint: `${provider.issuer}/push`,
     p256dh: createECDH('prime256v1').generateKeys('base64url'),
@@ -142,8 +143,9 @@ test('with single sign-on, an action continues for the same person only, and the
 
   await chat.open(admin.name);
   await page.context().setOffline(true);
-  // The app must queue the message without trying to send it. An attempt would have an unknown outcome, and could not
-  // be retried after 25 hours.
+  // Wait until the app knows that it is offline, so that it queues the message without trying to send it. An
+  // attempt would have an unknown outcome. The app could not retry that attempt after the 25 hours that this
+  // test skips, because the cluster keeps the results of writes for only 24 hours.
   await expect(chat.banner).toHaveAttribute('data-connection', 'offline');
   await chat.send('Written on the train');
   await chat.expectStatus('Written on the train', 'Queued');

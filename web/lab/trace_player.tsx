@@ -1,5 +1,5 @@
-// Steps through a whole trace. The last step is the final check, which the server appends to the trace's own
-// steps.
+// Steps through a whole trace. The lab's web server simulates the trace, and appends one step to the trace's
+// own steps. In that step, called the final check, all faults end and Bob reads the chat.
 import type { JSX } from 'preact';
 
 import { Comparison } from './comparison';

@@ -58,8 +58,9 @@ const heal = (): void => {
       Object.assign(node, { writable: true, state: 'up', appliedTo: undefined });
   });
 };
-// Kills both nodes, and sends `body` while the tab is disconnected. The nodes cannot replay that message's
-// event, so the watch gets a resync when the test brings a node back.
+// Kills both nodes, and adds a message with `body` to the fake cluster while the tab is disconnected. Also
+// moves the cluster's `horizon` to that message, so that no watch can resume from an earlier position. The
+// tab's watch therefore gets a resync when the test brings a node back.
 const cutTheStream = async (body: string): Promise<void> => {
   cluster.change(() => {
     for (const node of cluster.nodes) node.state = 'down';
@@ -86,8 +87,9 @@ test('an open conversation keeps the messages from events when an older response
   await cutTheStream('four');
   let wasLeft = false;
   cluster.onCall = (_, name) => {
-    // Fail over just as the messages are reloaded. A resync reloads the lists before that, so they still come
-    // from the up-to-date node.
+    // Fail over just as the tab reloads the messages. After a resync, the tab first reloads the unread counts
+    // and the lists of conversations and rooms, so those counts and lists still come from the up-to-date
+    // node.
     if (name === 'listMessages' && !wasLeft) {
       wasLeft = true;
       failOverToLaggingNode();
@@ -162,8 +164,8 @@ test('a conversation that is loaded from a restored cluster before the resync dr
   cluster.position += 1_000n;
   cluster.sendFrom('bob', 'alice', 'lost');
   await until(() => bodies(timeline).includes('lost'));
-  // Hold back the new watch, so that the tab's EventFeed still has the old cluster's events during the
-  // refresh.
+  // The tab will start a new watch after the restore below. Hold back that watch, so that the tab's EventFeed
+  // still has the events from before the restore when `timeline.refresh()` runs.
   let isHeld = true;
   cluster.onCall = (_, name) => (name === 'watch' ? until(() => !isHeld) : undefined);
   cluster.change(() => {

@@ -1,5 +1,7 @@
-// Tests of notifications for messages in rooms, and of notification levels. To check without sleeping that a message
-// causes no notification, a test sends a direct message from Carol after it, and waits for that message's notification.
+// Tests of notifications for messages in rooms, and of notification levels. A test can check without sleeping
+// that a room message causes no notification. After the room message, the test sends a direct message from
+// Carol, and waits for the notification of Carol's message. Any notification of the earlier room message
+// would have appeared by then.
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 

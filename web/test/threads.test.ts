@@ -93,8 +93,8 @@ test('a long thread opens at its first message or at a mention, which leaves the
   (await open(ids[50]!)).markSeen(ids.slice(48, 53));
   await until(() => !chat.stored.unreadItems.includes(ids[50]!));
   expect(chat.team.activity.unreadReplies(threadId)).toBe(100);
-  // This jump goes to the thread's second reply. Unlike the jump above, it leaves no earlier unread reply out
-  // of sight, so the thread is marked as read up to that reply.
+  // This jump goes to the thread's second reply. Unlike after the jump above, all earlier unread replies are
+  // on screen. The thread is therefore marked as read up to the second reply.
   (await open(ids[1]!)).markSeen(ids.slice(0, 4));
   await until(() => chat.team.activity.unreadReplies(threadId) === 98);
 });

@@ -78,7 +78,8 @@ class Speed(ProgramTest):
 
             with sending_in_background(timed_send):
                 # Measure the importer's peak memory with GNU time. If Python started the importer directly, the
-                # reported peak would include the memory of this Python process.
+                # importer's process would begin as a fork of this Python process, so the reported peak would include
+                # Python's memory.
                 done = subprocess.run(["time", "-f", "%e %M", BUILD / "parley", "--json", "import", export, "--data",
                                        cluster.data_folder(leader)], capture_output=True, text=True, check=True)
         self.assertEqual(json.loads(done.stdout)["counts"]["messages"], count - count % len(ROOMS))

@@ -200,8 +200,8 @@ function authorize(token: string): Interceptor {
 }
 
 // Retries temporary errors until the call times out. A write keeps its request id, so it is executed once.
-// If a node whose clock is set back refuses the id as too far in the future, the write is retried with a new id
-// that is based on that node's time.
+// A request id contains the time at which it was created, so a node whose clock is set back may refuse the id
+// as too far in the future. The write is then retried with a new id that contains that node's time.
 function retry(): Interceptor {
   const ids = new RequestIds();
   return (next) => async (request) => {

@@ -40,8 +40,8 @@ export interface NotifierContext {
   readonly plainText: PlainText;
 }
 
-// A message that may cause a notification. The notifier decides that only after the activity has been
-// reloaded, because the decision depends on the message's activity item.
+// A message that may cause a notification. Whether it does depends on the message's activity item, so the
+// notifier waits until the activity items have been reloaded before it decides.
 interface Candidate {
   message: Message;
   readonly editedAt?: bigint; // The position of the edit that may have added a mention.
@@ -68,8 +68,8 @@ export class Notifier {
       this.#waiting.clear();
       this.#awaitingItem.clear();
     });
-    // The ids are joined into a string so that the effect below runs only when they change, and not for every
-    // message in a busy room.
+    // Join the ids of the unread conversations into a string, because a signal compares strings by value. The
+    // effect below then runs only when those ids change, and not for every message in a busy room.
     const unreadKey = computed(() => (context.isLoaded() ? this.#unreadIds().join() : undefined));
     this.#stopWatching = effect(() => {
       if (tabs.isLeader.value && unreadKey.value !== undefined)
@@ -154,8 +154,11 @@ export class Notifier {
     return [...rooms, ...[...this.#context.unread.value].flatMap(([id, count]) => (count > 0 ? id : []))];
   }
 
-  // Returns why a message deserves a notification: as an activity item, or as one of the messages of its
-  // conversation. Returns undefined if it deserves none, or has been read meanwhile.
+  // Returns why a message deserves a notification:
+  // - 'activity': the message has an activity item, is a reply in a followed thread of a room, or is a
+  //   thread-only reply in a direct conversation.
+  // - 'conversation': any other reason, for example that the conversation's notification level is 'all'.
+  // Returns undefined if the message deserves no notification, or has been read meanwhile.
   #reasonFor({ message, editedAt }: Candidate): 'activity' | 'conversation' | undefined {
     const { account, activity, preferences, unread } = this.#context;
     const id = message.conversationId;

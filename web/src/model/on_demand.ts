@@ -1,6 +1,6 @@
-// Stand-ins for the admin's calls, the user search and the cluster status, whose code is in rarely_used.ts
-// and so stays out of the first download. Each stand-in is available at once, and forwards its calls when the
-// code has arrived.
+// Stand-ins for the admin's calls, the user search and the cluster status. The real implementations are in
+// rarely_used.ts, which the browser downloads only when one of them is first used. Each stand-in is available
+// at once, and forwards its calls to the real implementation when that download has finished.
 import { computed, signal } from '@preact/signals';
 
 import type { Admin, PeopleSearch } from './contract/accounts';

@@ -5,9 +5,9 @@ import { toEmptyOutcome, toOutcome } from '../common/outcomes';
 import type { Admin } from '../contract/accounts';
 import { accountRef } from './access';
 
-// The timeouts of a call for which the node contacts the single sign-on provider. The first attempt gets most of the
-// time, because the provider accepts a login's code only once, so a retry would be refused if the first attempt had
-// already used the code.
+// The timeouts of a call for which the node contacts the single sign-on provider. To finish a login, the node
+// sends the provider an OAuth authorization code, which the provider accepts only once. A retry would be
+// refused if the first attempt had already used that code, so the first attempt gets most of the time.
 export const kProviderTimeouts: CallOptions = { attempt_ms: 25_000, timeout_ms: 30_000 };
 
 const methods = LoginService.method;

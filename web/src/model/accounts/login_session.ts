@@ -1,13 +1,14 @@
-// Logs in and out, and tracks the current session. All tabs of one browser share one session per web app address. The
-// session's token is valid at every node. It is stored in localStorage, and never appears in a URL in readable form.
+// Logs in and out, and tracks the current session. All tabs of one browser share one session per web app
+// address. The session's token is valid at every node. It is stored in localStorage. A URL contains the token
+// only in encrypted form, as a download ticket.
 //
 // A write to localStorage reaches the other tabs after a delay, which allows this race:
 // 1. Tab B logs in again, stores the new token, and ends the old session.
 // 2. A node rejects the old token in tab A, before A sees the new token.
 // 3. A logs out, and overwrites the new token with a `RejectedSession` that identifies the old token.
 // 4. B sees that the rejected token is its previous one, and stores the new token again.
-// A is therefore logged out only for a moment. To make the race rare, switchSession() waits before it ends the old
-// session.
+// A then switches to the new token, so A is logged out only for a moment. To make the race rare,
+// switchSession() waits before it ends the old session.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
@@ -51,9 +52,10 @@ export class SessionManager {
   constructor(
     keyValue: KeyValueStore,
     caller: FailoverCaller,
-    // Deletes an account's data from this browser. 'read' deletes the cached data, the reply targets, the
-    // edits in progress and the unsent messages that have files. 'everything' is for a deleted account, and
-    // also deletes the drafts and the whole outbox.
+    // Deletes an account's data from this browser. `scope` selects the data:
+    // - 'read', after a logout: the cached data, the reply targets, the edits in progress and the unsent
+    //   messages that have files.
+    // - 'everything', after the account was deleted: all of the above, the drafts and the whole outbox.
     forget: (account: string, scope: 'read' | 'everything') => Promise<void>,
   ) {
     this.#keyValue = keyValue;

@@ -1,5 +1,5 @@
-// The user's notification levels, favorites, quiet hours and saved messages. They are cached, so that they
-// apply from the start and while no node is reachable.
+// The user's notification levels, favorites, quiet hours and saved messages. They are cached in the browser,
+// so that they apply as soon as the web app starts, and also while no node is reachable.
 import { computed, signal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';

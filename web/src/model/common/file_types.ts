@@ -3,8 +3,9 @@ import type { File } from '../../gen/parley/v1/api_pb';
 import type { FileMetadata, ShownFile } from '../contract/files';
 
 export const kChunk_bytes = 262_144;
-// The largest picture that the web app loads into memory to prepare or show it. A limit is needed because a
-// picture must be decoded in one piece.
+// The largest picture that the web app loads into memory. The app loads a picture to show it, and before an
+// upload to create a preview and remove location data. A limit is needed because a picture must be decoded in
+// one piece.
 export const kMaxInMemory_bytes = 64_000_000;
 const kMaxInline_bytes = 10_000_000;
 

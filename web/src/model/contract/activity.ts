@@ -5,8 +5,11 @@ import type { ReadonlySignal } from '@preact/signals';
 import type { ListPage, Outcome } from './common';
 import type { ConversationRef, ShownMessage } from './messages';
 
-// Why an item exists: a mention by name or with @here, a reply that quotes the user, @all, or a followed
-// thread.
+// Why an activity item exists:
+// - mention: a message mentions the user by name or with @here.
+// - reply: a message quotes one of the user's messages.
+// - all: a message mentions @all.
+// - thread: a thread that the user follows has replies.
 export type ActivityKind = 'mention' | 'reply' | 'all' | 'thread';
 
 // A message that is shown outside its conversation.

@@ -48,8 +48,9 @@ export class ReadMarks {
     if (this.#seen.size > 0) this.#scheduleSend(kBatchDelay_ms);
   }
 
-  // Calls `more` until it returns undefined, and marks the ids that it returns as read. This continues after
-  // the user leaves the conversation. A failed call is retried, unless it was refused.
+  // Marks many ids as read. Each call of the function `more` returns some of the ids, or undefined when none
+  // are left. The loop continues even if the user closes the conversation. A failed call is retried, unless
+  // it was refused.
   async addAll(more: () => Promise<readonly bigint[] | undefined>): Promise<void> {
     while (!this.#lifetime.signal.aborted) {
       try {

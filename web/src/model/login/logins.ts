@@ -24,8 +24,9 @@ type FactorProof =
   | { code: string }
   | { passkey: MessageInitShape<typeof PasskeyRegistrationSchema>; label: string };
 
-// The first attempt gets the call's whole timeout, so that no retry overlaps with it. Otherwise the first
-// attempt could commit after the retry, and invalidate the codes that the retry has returned.
+// Each attempt of this call replaces the account's recovery codes with new ones. The first attempt therefore
+// gets the call's whole timeout, so that no retry overlaps with it. Otherwise the first attempt could commit
+// after the retry, and invalidate the codes that the retry has returned.
 export async function createRecoveryCodes(caller: FailoverCaller): Promise<Outcome<readonly string[]>> {
   try {
     const { recoveryCodes } = await caller.read(methods.createRecoveryCodes, {}, { attempt_ms: Infinity });

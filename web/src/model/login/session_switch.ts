@@ -6,9 +6,9 @@ import { kLogOutTimeout_ms, type SessionManager } from '../accounts/login_sessio
 import type { Platform } from '../browser/platform';
 import { toFailure } from '../common/outcomes';
 
-// The delay between storing a new token in localStorage and ending the old session. Browsers do not report
-// when a write has reached the other tabs. accounts/login_session.ts describes what happens if a tab sees the
-// new token too late.
+// The delay between storing a new token in localStorage and ending the old session. It gives the other tabs
+// time to see the new token. The delay is fixed, because browsers do not report when a write has reached the
+// other tabs. accounts/login_session.ts describes what happens if a tab sees the new token too late.
 const kStorageDelay_ms = 500;
 
 export interface LoginContext {

@@ -1,5 +1,5 @@
-// The first steps for a user who has no conversations yet, and a hint on how others can join. A phone shows
-// them in the sidebar, and a wider screen in the main pane.
+// The first steps for a user who has no conversations yet, and a hint on how others can join. On a phone they
+// appear in the sidebar. On a wider screen they appear in the main pane.
 import { SmallButton } from '../controls/form_controls';
 import { Entry } from '../controls/paged_list';
 import { useQuery } from '../state/query_hooks';

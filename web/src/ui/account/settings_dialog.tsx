@@ -257,7 +257,8 @@ export function SettingsDialog() {
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string | undefined>(undefined);
   // Counts the changes that this dialog makes to the account's sessions, password and login methods, so that
-  // the sections below reload their data after each one. A new password also ends the other sessions.
+  // the sections below reload their data after each one. For example, the list of sessions must be reloaded
+  // after a password change, because that change ends the account's other sessions.
   const [count, setCount] = useState(0);
   const sessions = { count, changed: () => setCount((before) => before + 1) };
   useEffect(() => {

@@ -26,7 +26,8 @@ const withDownload = (address: string, isDownload: boolean): string =>
 // Returns the attributes for the links that open and download a file.
 // - The link's address contains a download ticket, which must be fetched from a node. It is fetched before the click,
 //   because WebKit allows a new tab to open only while the click is being handled.
-// - A file always opens in a new tab. In this tab, an error page would replace the chat if the node had just failed.
+// - A file always opens in a new tab. If it opened in the web app's own tab and the node had just failed, an
+//   error page would replace the chat.
 function useFileLinks(file: ShownFile, isNear: boolean) {
   const { files } = useTeam();
   const { run, problem } = useAction();

@@ -1,5 +1,7 @@
-// The dialog at #/device, in which the user approves a login of the command-line client. The code never comes from the
-// URL, because one click on somebody else's link could then give away the account.
+// The dialog at #/device, in which the user approves a login of the command-line client. The client shows a
+// code, which the user must type into the dialog. The dialog never takes that code from the URL. Otherwise an
+// attacker could send a link with the code of the attacker's own client, and one click could log that client
+// in to the user's account.
 import { useState } from 'preact/hooks';
 import type { Logins } from '../../model/contract/logins';
 import { ActionForm } from '../controls/action_form';

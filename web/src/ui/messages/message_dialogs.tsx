@@ -1,5 +1,5 @@
-// The dialogs of a message: its menu, the emoji picker, its edit history and readers, and the delete
-// confirmations.
+// The dialogs of a message: the menu, the emoji picker, the edit history, the list of people who have read
+// the message, and the delete confirmations.
 import { ConfirmDialog, Dialog } from '../controls/dialog';
 import { ErrorNotice } from '../controls/form_controls';
 import { EmojiPicker } from '../emoji/emoji_picker';

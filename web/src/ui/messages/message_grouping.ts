@@ -26,8 +26,8 @@ function continuesGroup(earlier: ShownMessage, later: ShownMessage, now: Date): 
   );
 }
 
-// Returns a function that takes the times of the rows in order, and returns the day separator, if any, that
-// precedes each row.
+// Creates a function that must be called once for each row, in order, with the row's time. Each call returns
+// the day separator that precedes the row, or undefined if the row needs none.
 function daySeparators(now: Date): (at: Date, rowKey: string) => Row | undefined {
   let day: number | undefined;
   let newest_ms = 0; // The latest timestamp under the current day separator.

@@ -1,5 +1,6 @@
-// The quick switcher (Ctrl-K), which opens any conversation, room or user. It lists recent conversations
-// first, followed by users, and by matching rooms that the user could join.
+// The quick switcher (Ctrl-K), in which the user types a name to open a conversation. It lists the matches in
+// this order: the user's own conversations (most recent first), people to start a direct conversation with,
+// and rooms that the user could join.
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import type { ConversationRow } from '../../model/contract/app';
 import type { Person } from '../../model/contract/common';
@@ -279,8 +280,9 @@ export function QuickSwitcher() {
   const [text, setText] = useState('');
   // The key of the choice that the user selected with the arrows or the pointer.
   const [chosen, setChosen] = useState<string | null>(null);
-  // True once the user has pressed Enter. If no choice is selected yet, the switcher opens the first one that
-  // becomes selected.
+  // True once the user has pressed Enter. The switcher then opens the selected choice. While the search for
+  // people is still running, `selectedIndex` may select nothing. In that case the switcher waits, and opens a
+  // choice as soon as one is selected.
   const [isEntered, setEntered] = useState(false);
   const id = useId();
   const pattern = text.trim().toLowerCase();
