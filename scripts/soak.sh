@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # ./dev soak: tests and measurements that take too long to run on every change.
 #
-# `./dev soak NAME` calls the function soak_NAME, so no helper may have that prefix. tests/lint/scenarios.py reads the
-# names from this file.
+# `./dev soak NAME` calls the function soak_NAME, so the name of a helper function must not begin with "soak_".
+# tests/lint/scenarios.py finds the soak tests by searching this file for functions with that prefix.
 
 help_soak() {
   cat <<'END'
@@ -213,15 +213,17 @@ soak_upgrade() {
   PARLEY_RELEASED=$REPO_ROOT/build/released/$commit/build/release/parleyd run_cxx_soak upgrade 1
 }
 
-# The earlier releases that `./dev soak replay` builds, as COMMIT:FORMAT with the newest state format of each. The
-# commits are those in docs/releases.md, with two exceptions: bc351cd stands for the 0.3 releases, whose last commit
-# does not compile, and 031b96a stands for the 0.7 releases. The releases before state format 2 are left out, because
-# they compute no state hash.
+# The earlier releases that `./dev soak replay` builds. Each is written as COMMIT:FORMAT, where FORMAT is the newest
+# state format that the release supports. The commits are those in docs/releases.md, with two exceptions:
+# - bc351cd stands for the 0.3 releases, whose last commit does not compile.
+# - 031b96a stands for the 0.7 releases, for which that page names no commit.
+# The releases before state format 2 are left out, because they compute no state hash.
 replayed_releases=(50be34e:2 91f5c07:3 d3f51be:4 bc351cd:5 58b8e8a:6 348f67e:7 27df334:8 031b96a:9)
 
 # build_replay_program COMMIT: compiles replay_log.cc against the state machine of an older release, in
-# build/replay/COMMIT. Every release builds each folder in src/ that has a CMakeLists.txt, so the function extracts only
-# the layers that the program needs, and adds a folder for the program.
+# build/replay/COMMIT. In every release, CMake builds all folders in src/ that have a CMakeLists.txt. The function can
+# therefore choose what is built without editing the release's files: it extracts only the folders that the program
+# needs, and adds a folder for the program.
 build_replay_program() (
   mkdir -p "build/replay/$1/src/replay"
   git archive "$1" CMakeLists.txt CMakePresets.json cmake proto src/base src/chat | tar -x -C "build/replay/$1"

@@ -42,8 +42,8 @@ class Safeguards(ProgramTest):
         self.assertIn(f"Node 1 at 127.0.0.1:{cluster.peer[1]} is running", output)
         self.assertIn("still has a majority", output)
         self.shell("cp -a n3 copy; parleyd --id 3 --data copy --recover-alone --force")
-        # Run only node 1, which would form a majority together with node 3, so the recovery must still be refused. Node
-        # 1 gets a new client port, so that the command can detect it only through its peer port.
+        # Run only node 1. Nodes 1 and 3 together would form a majority, so the recovery must still be refused. Node 1
+        # gets a new client port, so that `--recover-alone` can detect node 1 only through the peer port.
         cluster.stop()
         cluster.client[1] = free_port()
         cluster.launch(1)

@@ -68,9 +68,9 @@ class Watchers(ProgramTest):
         self.assertLess(delivery.allocations, 5.5)
         self.assertLess(delivery.socket_calls, 1.3)
         self.assertGreaterEqual(delivery.socket_calls, 1)
-        # The heartbeat costs include two seconds of the node's background activity. Ten watches share a connection, so
-        # their heartbeats need only 0.1 socket writes per watch. With one write per watch, `heartbeat.socket_calls`
-        # would be 0.9 higher.
+        # The figures in `heartbeat` also include two seconds of the node's background activity. Ten watches share a
+        # connection, so their heartbeats need only 0.1 socket writes per watch. With one write per watch,
+        # `heartbeat.socket_calls` would be 0.9 higher, and so exceed the limit below.
         self.assertLess(heartbeat.allocations, 8)
         self.assertLess(heartbeat.socket_calls, 0.8)
 

@@ -1,11 +1,12 @@
 // The guided story. Each scene's `comment` describes what the simulator does in that step.
-// web/e2e/lab.spec.ts plays the story and checks its main outcomes, but does not read these texts.
+// web/e2e/lab.spec.ts plays the story and checks its main outcomes, but does not read these texts. So check
+// them by hand after a change to the simulator.
 import type { Step, Trace } from './trace';
 
 export interface Scene {
   readonly comment: string;
-  // Set only in a chapter that plays no simulated run. Such a scene has its own title, and shows a table of
-  // all quorums of `size` servers instead.
+  // Set only in a chapter that plays no simulated run. Such a scene has its own title, and shows a table in
+  // place of a run. The table lists all quorums that consist of `size` servers.
   readonly quorum?: { readonly title: string; readonly size: number };
 }
 

@@ -1,7 +1,8 @@
 // Calls a method of the API at whichever node responds. Each attempt has its own timeout. After a failure the
 // next node is tried, with a growing pause once every node has been tried. A read can be repeated at any
-// node. A write is repeated with the same request id, unless the cluster refuses that id because this
-// machine's clock is wrong (see write_progress.ts).
+// node. A write is repeated with the same request id, with one exception. A request id contains a timestamp,
+// so the cluster may refuse the id if this machine's clock is wrong. The write may then get a new id (see
+// write_progress.ts).
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { create } from '@bufbuild/protobuf';
 import { Code, type Transport } from '@connectrpc/connect';
@@ -79,8 +80,9 @@ class AttemptTracker {
 }
 
 export class FailoverCaller {
-  // Called when a node reports that a session has ended. It receives the rejected token, because the user may
-  // have logged in again since the attempt started.
+  // Called when a node reports that a session has ended. The user may have logged in again since the attempt
+  // started. The callback therefore receives the rejected token, and can check whether that token is still in
+  // use.
   onSessionEnd: (token: string | undefined) => void = () => undefined;
   // Whether the browser reports a network connection. Nodes on this machine are reachable even without one.
   isOnline: () => boolean = () => true;
@@ -137,10 +139,14 @@ export class FailoverCaller {
     }
   }
 
-  // Makes a write, and retries it after failures. `request` builds the request for a given request id. If the
-  // next node has not responded recently, the write first looks for a live node, because the outcome of a
-  // write sent to a dead node would be unknown. After NO_LEADER, the write is refused at once if no other
-  // node accepts writes and no attempt can have taken effect.
+  // Makes a write, and retries it after failures. The callback `request` receives a request id, and returns
+  // the message to send.
+  //
+  // If the node that would get the first attempt has not responded recently, the method first looks for a
+  // live node, because the outcome of a write sent to a dead node would be unknown.
+  //
+  // If a node reports NO_LEADER and no attempt can have taken effect, the method looks for another node that
+  // accepts writes. If there is none, the method reports the write as refused at once.
   async write<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: (requestId: string) => MessageInitShape<I>,
@@ -187,8 +193,8 @@ export class FailoverCaller {
   }
 
   // Probes the nodes in parallel, and returns the first that responds, or null. Skips the nodes in
-  // `leaderless`, which have reported NO_LEADER. If that set is not empty, also skips any node whose status
-  // is not writable.
+  // `leaderless`, which have reported NO_LEADER. If that set is not empty, the caller needs a node that has a
+  // leader, so the method also skips any node that reports that it cannot accept writes.
   async #findLiveNode(leaderless: ReadonlySet<string>): Promise<string | null> {
     const found = new AbortController();
     const probes = this.nodes

@@ -38,8 +38,8 @@ export function createAccess(
   const chatName = signal('');
   const chat = signal<ChatInfo>();
   const admin = createAdmin(chatName);
-  // Reports open registration if no call has succeeded, because nodes of older releases lack GetRegistration and let
-  // anyone register.
+  // Until a GetRegistration call has succeeded, this function assumes that registration is open. The call
+  // always fails on nodes of older releases, which lack that method, and those nodes let anyone register.
   const chatInfo = async (): Promise<ChatInfo> => {
     const response = await caller.read(accounts.getRegistration, { stale: true }).catch(() => undefined);
     if (response) {

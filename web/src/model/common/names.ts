@@ -45,8 +45,9 @@ export function lettersOf(name: string): string {
   return inLatinLetters(name).replace(kIgnoredChars, '');
 }
 
-// Returns the likely account names for a real name, in the form of lettersOf(). "Jürg Wyss" may be registered
-// as jurg.wyss, as juerg.wyss, or with the family name first.
+// Returns the likely account names for a real name. For example, "Jürg Wyss" may be registered as jurg.wyss,
+// as juerg.wyss, or with the family name first. Each result is normalized with lettersOf(), so jurg.wyss is
+// returned as "jurgwyss".
 export function spellingsOf(typed: string): readonly string[] {
   const spelled = [typed, typed.normalize('NFC').replace(/[äöüø]/giu, '$&e')];
   const reversed = spelled.map((name) => name.trim().split(/\s+/u).reverse().join(''));

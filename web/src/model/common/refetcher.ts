@@ -1,6 +1,7 @@
-// Reloads data whose changes cannot be computed from events. Loads run one at a time, a burst of requests
-// causes one load, and a failed or outdated load is repeated. A refused load is repeated only if the reason
-// is an unfinished upgrade.
+// Reloads data whose changes cannot be computed from events. Loads run one at a time, and several calls to
+// request() in quick succession cause only one load. A load is repeated if its result is outdated, or if the
+// cluster was unavailable. If the cluster refuses a load, the load is repeated only if the reason is an
+// unfinished upgrade.
 import { CallError } from '../../api/errors';
 import { pause } from '../../api/failover_caller';
 import type { ResponseSource } from './cluster_reader';
@@ -19,8 +20,8 @@ export interface RefetcherContext<T> {
   readonly lifetime: AbortSignal;
   readonly load: () => Promise<Fetched<T>>;
   // Returns whether to use a response. After a rejection, the data is loaded again. By default, a response is
-  // rejected only if it is older than the last one that was used. Data that events also update needs its own
-  // `accept`, because a response that passes the default check can still be older than an applied event.
+  // rejected only if it is older than the last one that was used. If events also update the data, supply your
+  // own `accept`, because a response that passes the default check can still be older than an applied event.
   readonly accept?: (source: ResponseSource) => boolean;
   readonly onLoaded: (data: T, position: bigint) => void;
   readonly onFailed?: (error: CallError) => void;
@@ -44,8 +45,8 @@ export class Refetcher<T> {
     return position >= this.#notBefore;
   }
 
-  // Loads until the data includes the change at `position`. Resolves after the next attempt, even if that
-  // attempt fails.
+  // Keeps reloading in the background until the data includes the change at `position`. The returned promise
+  // does not wait that long: it resolves after the next load, even if that load fails.
   request(position = 0n): Promise<void> {
     if (position > this.#notBefore) this.#notBefore = position;
     if (this.#context.lifetime.aborted) return Promise.resolve();

@@ -8,8 +8,9 @@ import { ConcurrencyLimiter } from './concurrency_limiter';
 const kMaxConcurrentChunks = 3;
 const kFastChunk_ms = 1_500;
 
-// The timeouts for uploading one chunk. The first attempt is long enough for a slow connection, where a chunk
-// takes 9 s at 30 KB/s. The second attempt gets the full 30 s that a node allows for a request body.
+// The timeouts for uploading one chunk. The first attempt gets 15 s, which is enough for a slow connection: a
+// chunk takes 9 s at 30 KB/s. The total of 45 s leaves 30 s for a second attempt, which is the longest time
+// that a node allows for a request body.
 export const kChunkTimeouts: CallOptions = { attempt_ms: 15_000, timeout_ms: 45_000 };
 
 export class ChunkUploader {
@@ -66,8 +67,8 @@ export class ChunkUploader {
         );
         if (data.length === kChunk_bytes) limit = kMaxConcurrentChunks;
       } finally {
-        // If this chunk was slow, send the next ones one at a time. On a slow connection, parallel chunks
-        // would only delay each other and the messages.
+        // If this chunk was slow, send the following chunks one at a time. On a slow connection, parallel
+        // chunks would only delay each other and the user's chat messages.
         this.#limiter.limit = Date.now() - started_ms < kFastChunk_ms ? limit : 1;
       }
     });

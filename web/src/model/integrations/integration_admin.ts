@@ -22,8 +22,9 @@ const kHookKinds = {
 const kNoLimit: RateLimit = { perMinute: 0, burst: 0 };
 const methods = api.IntegrationService.method;
 
-// Makes a write that returns a secret. Such a write has no request id, so it is never retried: a retry could create a
-// second hook, or be overtaken by the first attempt and so return a secret that no longer works.
+// Makes a write that returns a secret. Such a write has no request id, so it is never retried. A retry could
+// create a second hook. If the write rotates a secret, a delayed first attempt could also be applied after
+// the retry, and replace the secret that the retry has returned.
 async function writeOnce<I extends DescMessage, O extends DescMessage>(
   caller: FailoverCaller,
   method: DescMethodUnary<I, O>,

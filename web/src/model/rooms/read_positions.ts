@@ -1,6 +1,7 @@
 // Sends the user's read positions in rooms, or in threads, to the cluster. Each update is a replicated write,
-// so only the first is sent promptly. Later ones are sent at most once every few seconds, and when the user
-// leaves the conversation or the tab.
+// which is too costly to make for every message that the user sees. So only the first update after a quiet
+// period is sent promptly. Further updates are sent at most once every few seconds, and when the user leaves
+// the conversation or the tab.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import { pause } from '../../api/failover_caller';

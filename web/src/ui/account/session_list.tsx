@@ -7,8 +7,8 @@ import { useAction } from '../state/query_hooks';
 import { useView } from '../state/view_state';
 import { dayNumber, dateTimeLabel } from '../text/time_format';
 
-// Keeps several lists that show sessions consistent. A list calls `changed` after it has ended a session, and all
-// lists reload when `count` changes.
+// Keeps several lists of sessions in sync. After a list has ended a session, it calls `changed`, which
+// increments `count`. Every list reloads when `count` has a new value.
 export interface SessionChanges {
   readonly count: number;
   readonly changed: () => void;

@@ -1,6 +1,6 @@
-// Interprets key presses for keyboards of any script. A shortcut matches a Latin letter wherever the layout
-// puts it (Dvorak, AZERTY). If the key produces no Latin letter (Russian, Greek, Hebrew, an input method),
-// its physical position is used.
+// Interprets key presses for keyboards of any writing system. If a key produces a Latin letter, that letter
+// selects the shortcut, wherever the layout puts the key (Dvorak, AZERTY). If a key produces no Latin letter
+// (Russian, Greek, Hebrew, an input method), it counts as the letter at the same position on a US keyboard.
 
 export interface KeyPress {
   readonly key: string;
@@ -58,10 +58,11 @@ export function isComposingInput({
 
 export type EnterAction = 'send' | 'new_line' | 'nothing';
 
-// An on-screen keyboard has no Shift-Enter, so if `isTouch` is true, Enter inserts a line break and the button
-// sends. Ctrl-Enter and Cmd-Enter send on every device. The composer also sets `isTouch` inside an unclosed code
-// block, where Enter must not send either. Touch devices are detected by a coarse primary pointer, because
-// phones report any-pointer and any-hover unreliably.
+// An on-screen keyboard has no Shift-Enter, so if `isTouch` is true, Enter inserts a line break and the user
+// sends with the Send button. Ctrl-Enter and Cmd-Enter send on every device. The composer also sets `isTouch`
+// inside an unclosed code block, where Enter must not send either. The composer detects a touch device with
+// the media query `(pointer: coarse)`, because phones report the media features `any-pointer` and `any-hover`
+// unreliably.
 export function enterAction(
   event: {
     readonly isComposing: boolean;

@@ -1,5 +1,5 @@
 // The emoji picker. Except on a touch device, the focus starts in the search field. The Down key moves the
-// focus from there to the emoji, and the arrow keys then move it among them.
+// focus from there to the first emoji in the grid, and the arrow keys then move the focus within the grid.
 import { useRef, useState } from 'preact/hooks';
 import { Dialog } from '../controls/dialog';
 import { isComposingInput } from '../controls/keyboard';

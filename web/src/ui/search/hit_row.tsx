@@ -16,8 +16,8 @@ export const placeOf = ({ peer, message }: ListedMessage): MessagePlace => ({
   threadId: message.threadOnly ? message.threadId : undefined,
 });
 
-// Shows the conversation's name. Looks the room up in the conversation list, which has a room's current name
-// and a group's members.
+// Shows the conversation's name. For a room or a group, the name comes from the conversation list. That list
+// has a room's current name, and also a group's members, whose names form the group's title.
 export function ConversationName({ peer }: { readonly peer: ConversationRef }) {
   const room = useView().app.conversations.value.find(({ id }) => id === peer.conversationId)?.room;
   const title = useRoomTitle(room) || (isRoom(peer.name) ? peer.name : `With ${peer.name}`);

@@ -9,8 +9,8 @@ import { matchesAt } from './code_ranges';
 import { linksIn, type FoundLink } from './links';
 import { findReferences, type Reference } from './references';
 
-// Matches a letter or punctuation mark of a script in which no space need surround an emphasized word:
-// Chinese, Japanese and Thai have no spaces, and Korean attaches particles to the word.
+// Matches a letter or punctuation mark of a writing system in which an emphasized word may have no spaces
+// around it: Chinese, Japanese and Thai have no spaces, and Korean attaches particles to the word.
 const kUnspaced = String.raw`[\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{sc=Hangul}\p{sc=Thai}\uff01-\uff60]`;
 const kBeforeWord = String.raw`(?<=^|[\s\p{Ps}\p{Pi}"'—*_~]|\p{Extended_Pictographic}\ufe0f?|@[\w.-]{1,32}/)`;
 const kWordStart = String.raw`[\p{L}\p{N}\p{Sc}\p{So}\p{Ps}\p{Pi}"'\x60#@¿¡]`;
@@ -22,7 +22,7 @@ const kOpeners: Readonly<Record<string, RegExp>> = {
     String.raw`${kBeforeWord}\*{1,3}(?:~~|_)?${kWordStart}`,
     String.raw`${kBeforeWord}\*{2,3}[-+.<]+[\p{L}\p{N}]`,
     // Directly after a character of kUnspaced, one character between single asterisks is not emphasized,
-    // because it is usually a factor in a product.
+    // because the asterisks usually mean multiplication, as in "长*宽*高" (length*width*height).
     String.raw`(?<=${kUnspaced})(?!\*[^*]\*)\*{1,3}${kWordStart}`,
     String.raw`\*{2,3}${kUnspaced}`,
   ),
@@ -30,8 +30,9 @@ const kOpeners: Readonly<Record<string, RegExp>> = {
   _: sticky(String.raw`${kBeforeWord}_(?!._)(?:\*{1,2}|~~)?\p{L}`),
   '~': sticky(
     String.raw`${kBeforeWord}~~[*_]{0,3}${kWordStart}`,
-    // In the scripts of kUnspaced, more text must follow the closing tildes. Writers of those languages put
-    // tildes at the end of a phrase to soften its tone, and do not mean strikethrough.
+    // In Chinese, Japanese, Korean and Thai (kUnspaced), strikethrough requires more text after the closing
+    // tildes. Writers of those languages put tildes at the end of a phrase to soften its tone, and do not
+    // mean strikethrough.
     String.raw`(?<=${kUnspaced})~~[^~]+~~${kUnspaced}`,
   ),
 };

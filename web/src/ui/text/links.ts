@@ -34,14 +34,15 @@ export function linkTo(address: string, isNamed: boolean, children: MarkdownNode
 // only copied into the result, as the link's offset in the surrounding text.
 function linkAtStart(text: string, start: number): FoundLink | undefined {
   const scheme = /^www\./iu.test(text) ? 'https://' : '';
-  // Rewrite the URL into a form that linkify-it accepts, without changing its length. A mailto URL is treated
-  // as an http URL, so that it may have a query such as ?subject=Hi.
+  // `probe` is a copy of the URL in a form that linkify-it accepts. The replacements keep the length
+  // unchanged, so that the end of the match in `probe` also shows where the URL ends in `text`. A mailto URL
+  // is treated as an http URL, so that it may have a query such as ?subject=Hi.
   const probe = (scheme + text)
     .replace(/^mailto:/iu, 'http://')
     .replace(kUnusualHost, (host) => 'x'.repeat(host.length));
   const detected = text.slice(0, Math.max(0, (detector.matchAtStart(probe)?.lastIndex ?? 0) - scheme.length));
   // End the URL at "**", which closes bold text. In Chinese, more text may follow the asterisks without a
-  // space.
+  // space, and that text would otherwise become part of the URL.
   let end = detected.includes('**') ? detected.indexOf('**') : detected.length;
   while (end > 0 && kSentencePunctuation.includes(detected.charAt(end - 1))) end -= 1;
   const url = detected.slice(0, end);
