@@ -1,11 +1,14 @@
-// Builds the web app. Nothing is inlined, because its content security policy forbids that. File names
-// contain a content hash, except for index.html, sw.js, licenses.txt and the files in public/.
+// Builds the web app. The build inlines no scripts or styles, because the app's content security policy
+// forbids inline code. File names contain a content hash, except for index.html, sw.js, licenses.txt and the
+// files in public/.
 import { readdirSync, readFileSync } from 'node:fs';
 
 import { defineConfig, type Plugin } from 'vite';
 
-// Writes the names of the built files into the service worker. So the worker caches exactly its own build,
-// and changes whenever any file does. The list includes the parts that load on demand, so they work offline.
+// Writes the names of the built files into the service worker. The worker therefore caches exactly the files
+// of its own build. The name of each asset contains a content hash, so a changed asset also changes the
+// worker's script, and browsers then install the new worker. The names include those of the parts that load
+// on demand, so that these parts work offline.
 function listFilesInServiceWorker(): Plugin {
   return {
     name: 'list-files-in-service-worker',
@@ -76,8 +79,8 @@ function dropUnusedProtobufEnums(): Plugin {
   };
 }
 
-// Embeds the API's descriptor as plain bytes instead of Base64. Base64 hides the descriptor's repeated words from gzip,
-// so this saves 3 KB.
+// Embeds the API's descriptor as plain bytes instead of Base64. The plain bytes are 3 KB smaller after gzip,
+// because Base64 hides the descriptor's repeated words from the compressor.
 function spellOutDescriptor(): Plugin {
   return {
     name: 'spell-out-descriptor',
@@ -92,8 +95,8 @@ function spellOutDescriptor(): Plugin {
   };
 }
 
-// Removes the fields of the emoji data that src/ui/emoji/emoji_catalog.ts does not read, which are two thirds
-// of its size.
+// Removes the fields of the emoji data that src/ui/emoji/emoji_catalog.ts does not read. Those fields make up
+// two thirds of the data.
 function trimEmojiData(): Plugin {
   const fields = ['emoji', 'label', 'tags', 'hexcode', 'group', 'order', 'version', 'skins'];
   return {
@@ -112,7 +115,8 @@ function trimEmojiData(): Plugin {
 }
 
 // Writes licenses.txt, with the license of every package whose code is in the build. Those licenses require
-// their notices to accompany copies, and the minifier removes them from the code.
+// every copy of the code to include the license notice. The build needs a separate file for the notices,
+// because the minifier removes them from the code.
 function collectLicenses(): Plugin {
   const noticeOf = (folder: string): string => {
     const { name, version, license } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8')) as Record<
@@ -160,7 +164,7 @@ export default defineConfig({
     emptyOutDir: true,
     target: 'es2022',
     minify: 'terser',
-    // These options make the bundle smaller than Vite's defaults, which compress in one pass and emit syntax
+    // These options make the bundle smaller. By default, Vite compresses the code only once, and emits syntax
     // for older browsers than `target` requires.
     terserOptions: { ecma: 2020, safari10: false, compress: { passes: 3 } },
     assetsInlineLimit: 0,

@@ -22,8 +22,9 @@ LAPTOP, PROXY, ACME = 50, 60, 70
 LETS_ENCRYPT = "acme-v02.api.letsencrypt.org"
 PEBBLE_SETTINGS = {"listenAddress": "127.0.0.1:14000", "managementListenAddress": "127.0.0.1:15000", "certificate": "/root/acme.crt",
                    "privateKey": "/root/acme.key", "tlsPort": 443, "httpPort": 80}
-# An nginx configuration that lets Pebble, the test ACME server, stand in for Let's Encrypt. Only the path of the
-# directory must be translated, because Pebble builds all further URLs from the Host header.
+# An nginx configuration that lets Pebble, the test ACME server, stand in for Let's Encrypt. The two servers publish the
+# ACME directory (the list of an ACME server's URLs) under different paths. Only that path must be translated, because
+# Pebble builds all further URLs from the Host header.
 PEBBLE_PROXY = """server {
     listen 443 ssl; ssl_certificate /root/acme.crt; ssl_certificate_key /root/acme.key;
     proxy_set_header Host $host;
@@ -62,8 +63,9 @@ class ManualTest(ProgramTest):
         machine.boot(self.switch, self.folder / str(number))
         self.point_name_at(machine, *DNS_RECORDS)
         if (self.folder / "acme.crt").exists():
-            # Make the machine trust the test ACME server's certificate. That takes effect when the package
-            # ca-certificates is installed later, which adds every file in this folder to the trusted CAs.
+            # Make the machine trust the test ACME server's certificate. That takes effect later, when the package
+            # ca-certificates is installed. The installation adds every file in /usr/local/share/ca-certificates to the
+            # trusted CAs.
             (machine.root / "usr/local/share/ca-certificates").mkdir(parents=True, exist_ok=True)
             shutil.copy(self.folder / "acme.crt", machine.root / "usr/local/share/ca-certificates")
         return machine

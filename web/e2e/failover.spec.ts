@@ -31,10 +31,11 @@ for (const [moment, hold] of [
       await anns.expectCommitted('before');
       await anns.composer.fill('in the middle');
       const lost = cluster.loseOneReply(kSend, { hold });
-      // Wait until the send is under way. If the proxy holds the request back, wait for the "sending" mark. The mark is
-      // shown for at most 2.5 s, so poll inside the browser, because a slow test process could miss the mark. If the
-      // proxy only drops the response, wait until the node has responded. The mark may then never appear, because the
-      // message's event confirms the send even though the response is lost.
+      // Wait until the send is under way:
+      // - If the proxy holds the request back, wait for the "sending" mark. Poll inside the browser, because
+      //   the mark is shown for at most 2.5 s and a slow test process could miss it.
+      // - If the proxy only drops the response, wait until the node has responded. In this case the mark may
+      //   never appear, because the message's event confirms the send even though the response is lost.
       const underWay = hold
         ? anns.page.waitForFunction(() => document.querySelector('[data-mark="sending"]') !== null)
         : lost.answered;

@@ -6,8 +6,8 @@
 import { showPush } from './push_notification';
 
 declare const self: ServiceWorkerGlobalScope;
-// The relative paths of the files to cache, which the build fills in: '' for the document, all files under assets/, the
-// icons and the manifest.
+// The relative paths of the files to cache, which the build fills in. The files are the HTML document (whose
+// path is ''), all files under assets/, the icons and the manifest.
 declare const __PAGE_FILES__: readonly string[];
 
 const kCacheName = 'parley-page';
@@ -29,7 +29,8 @@ interface RoutingInstallEvent extends ExtendableEvent {
 
 self.addEventListener('install', (event: RoutingInstallEvent) => {
   // Route API calls, which are POST requests, directly to the network. Chromium would otherwise pass each
-  // call to this worker first, and would drop a read mark if its page unloaded before the worker responded.
+  // call to this worker first, and would drop the call if the page unloaded before the worker responded. That
+  // would lose the read marks that the web app sends while its page unloads.
   event.addRoutes?.({ condition: { requestMethod: 'POST' }, source: 'network' }).catch(() => undefined);
   event.waitUntil(
     (async () => {

@@ -52,8 +52,8 @@ function sendUpTo(name: string, count = 1): Promise<() => void> {
   });
 }
 
-// Returns the keys that `ask` reads from the web app's IndexedDB database. It opens the database with the name and
-// version that released web apps use.
+// Opens the web app's IndexedDB database, with the name and version that released web apps use. Returns the
+// keys that the callback `ask` requests from that database.
 function stored(ask: (transaction: IDBTransaction) => IDBRequest<IDBValidKey[]>): Promise<IDBValidKey[]> {
   return new Promise((resolve) => {
     browser.indexedDB.open('parley', 1).onsuccess = function () {

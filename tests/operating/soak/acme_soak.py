@@ -86,8 +86,8 @@ class AcmeSoak(AcmeTest):
         attempts[:] = attempts[-1:]
         wait_until(lambda: len(attempts) >= 2, "a retry")
         issued = len(self.pebble.issued())
-        # Kill the leader, which must not shorten the back-off before the next retry. Sleep first, so that the leader
-        # has time to record the failed attempt.
+        # Kill the leader. The change of leader must not shorten the back-off before the next retry. Sleep first, so
+        # that the leader has time to record the failed attempt.
         time.sleep(1)
         self.nodes.kill_node(wait_until(self.nodes.running_leader, "a leader"))
         wait_until(lambda: len(attempts) >= 4, "two more retries")

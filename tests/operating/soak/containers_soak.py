@@ -29,7 +29,7 @@ class Containers(ProgramTest):
     def setUp(self) -> None:
         super().setUp()
         # These settings let the test itself run in a container. By default, podman asks for a million file descriptors,
-        # and uses the runtime crun, which needs cgroups version 2.
+        # and uses the runtime crun, which needs cgroups version 2. The container around the test may provide neither.
         settings = self.folder / "containers.conf"
         settings.write_text('[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n[engine]\nruntime = "runc"\n')
         self.enterContext(mock.patch.dict(os.environ, CONTAINERS_CONF=str(settings)))

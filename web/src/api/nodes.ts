@@ -1,7 +1,7 @@
 // Tracks the known nodes and chooses which one to call next. A node is identified by the address of its web
-// app: an origin, plus a path if a proxy serves it under one. The node that served the web app is preferred
-// at first, and later the node that last responded successfully. A node that failed is avoided for a growing
-// backoff period.
+// app: an origin, plus a path if a proxy serves the app under a path such as /chat. The node that served the
+// web app is preferred at first, and later the node that last responded successfully. A node that failed is
+// avoided for a growing backoff period.
 const kFirstBackoff_ms = 1_000;
 const kMaxBackoff_ms = 15_000;
 const kRecentResponse_ms = 5_000;
@@ -14,8 +14,8 @@ interface Health {
 
 const withoutSlash = (url: URL): string => (url.origin + url.pathname).replace(/\/+$/u, '');
 
-// Returns the web app's base address for a document URL, such as 'https://example.org' or
-// 'https://example.org/chat'.
+// Returns the web app's base address, given the URL of its document. A base address looks like
+// 'https://example.org' or 'https://example.org/chat'.
 export function appAddress(document: string): string {
   return withoutSlash(new URL('.', document));
 }

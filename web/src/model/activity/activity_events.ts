@@ -28,8 +28,9 @@ const kMayFollowAnyThread = [PersonalChangeKind.MARKED_UNREAD, PersonalChangeKin
 export const isLateActivity = ({ event }: WatchResponse): boolean =>
   event.case === 'personalChange' && event.value.kind === PersonalChangeKind.LATE_ACTIVITY;
 
-// Whether a message in a room quotes one of the account's messages. A reply in a thread that quotes nothing has the
-// thread's first message in `replyTo`, so a quote of that message does not count.
+// Whether a message in a room quotes one of the account's messages. If a reply in a thread has no quote, its
+// `replyTo` holds the thread's first message. A real quote of the first message looks the same, so it does
+// not count.
 export function repliesTo(message: Message, account: bigint): boolean {
   const quote = message.details?.replyTo;
   return (
@@ -111,9 +112,9 @@ export class ActivityEvents {
     return isFollowed;
   }
 
-  // Asks a node whether the user follows the thread. If the call fails or its response is older than `notBefore`,
-  // returns true to be safe, which causes a reload. That result is not cached, so the thread's next reply causes
-  // another lookup.
+  // Asks a node whether the user follows the thread. If the call fails or its response is from before the log
+  // position `notBefore`, returns true to be safe, so that the activity list is reloaded. That result is not
+  // cached, so the thread's next reply causes another lookup.
   async #lookUp(threadId: bigint, notBefore: bigint): Promise<boolean> {
     const response = await this.#reader
       .read(ActivityService.method.getThread, (stale) => ({ threadId, stale }))

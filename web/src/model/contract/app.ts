@@ -49,7 +49,7 @@ export interface ConversationRow {
 }
 
 // The state of the connection. Brief interruptions are not reported to the views.
-// - connecting: no stream has started yet.
+// - connecting: no watch has started yet.
 // - live: a node has confirmed that the cluster accepts writes.
 // - read_only: a node responds, but the cluster accepts no writes.
 // - reconnecting: no node responds, or the watch has not been restarted yet.

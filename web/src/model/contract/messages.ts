@@ -120,7 +120,8 @@ export interface OpenOptions extends JumpOptions {
 }
 
 // Where the view scrolls to after the first load. With 'default', that is `firstUnreadKey` if there is one,
-// and otherwise the newest message. `problem` explains why the message in `OpenOptions.at` is not shown.
+// and otherwise the newest message. The kind is also 'default' if `OpenOptions.at` names a message that
+// cannot be shown, and `problem` then explains why.
 export type StartPosition =
   | { readonly kind: 'message'; readonly messageId: bigint }
   | { readonly kind: 'anchor'; readonly anchor: ScrollAnchor }
@@ -186,9 +187,9 @@ export interface Timeline {
   retry(key: string): void; // Queues a failed message again, with the same request id.
   discard(key: string): void; // Removes a failed or queued message from the outbox.
   remove(keys: readonly string[]): Promise<Outcome>; // Deletes messages for this account only.
-  // Reports messages that are visible in a focused window. Pass only the messages that have `unread` or
-  // `unreadActivity` set. They are marked as read in batches, unless the setting "Mark messages as read" is
-  // off or reading is paused (see `isReadingPaused`).
+  // Call it with the messages that are on screen while the browser window has the focus. Pass only the
+  // messages that have `unread` or `unreadActivity` set. They are marked as read in batches, unless the
+  // setting "Mark messages as read" is off or reading is paused (see `isReadingPaused`).
   markSeen(ids: readonly bigint[]): void;
   markAllSeen(): void; // Treats all unseen messages as seen.
   readonly draft: Signal<string>; // Saved per conversation or thread. It survives reloads, and tabs share it.
@@ -196,8 +197,10 @@ export interface Timeline {
   readonly replyTarget: Signal<QuotedMessage | null>;
   readonly editing: Signal<EditInProgress | null>;
   // Saves the scroll position at which the conversation next opens in this tab. If the view is at the bottom, pass
-  // undefined to clear the position. While reading is paused and messages are unread, any call clears the position,
-  // because reopening at it would mark those messages as read. The call is cheap, and is allowed after `close`.
+  // undefined to clear the position. While reading is paused and messages are unread, this method clears the
+  // position whatever `anchor` is. If the position were saved, the conversation would reopen there without
+  // the pause, and the unread messages above the position would be marked as read. The method is cheap, and
+  // may be called after `close`.
   saveScrollAnchor(anchor: ScrollAnchor | undefined): void;
   readonly typing: ReadonlySignal<readonly bigint[]>; // The ids of the other accounts that are typing here.
   reportTyping(): void; // Call it at every keystroke. The model throttles the reports.
@@ -212,7 +215,7 @@ export interface Timeline {
 export interface ThreadTimeline extends Timeline {
   readonly threadId: bigint;
   // The thread's first message. Undefined while it loads. Also undefined if the user cannot see the message.
-  // In a room, `error` then has the reason.
+  // If the user cannot see it and the thread is in a room, `Timeline.error` holds the reason.
   readonly firstMessage: ReadonlySignal<ShownMessage | undefined>;
   // False for a thread in a direct conversation. Such a thread cannot be followed.
   readonly isInRoom: boolean;

@@ -125,7 +125,8 @@ export class Conversations {
   }
 
   // Whether conversation `id` is not loaded and may be on a later page. Returns false once the list has
-  // kMaxPageSize conversations, because a reload fetches no more than that. Reactive: reads signals.
+  // kMaxPageSize conversations. Loading further pages is then of little use, because `load` fetches at most
+  // that many conversations, and so the next reload would drop the others. Reactive: reads signals.
   mayLoadLater(id: bigint): boolean {
     return this.hasMore.value && this.#known.value.size < kMaxPageSize && !this.#known.value.has(id);
   }
@@ -142,8 +143,9 @@ export class Conversations {
     if (load !== this.#loads) return;
     const page = this.#applyLaterEvents(response);
     const known = new Map(this.#known.peek());
-    // Add only the conversations that are not listed yet. One that is already listed has received a message
-    // meanwhile, so the listed copy is newer than the page's.
+    // Add only the conversations that are not listed yet. A conversation on this page may be listed already,
+    // because the event of a new message has added it to the list. Events keep that listed copy up to date,
+    // so the page's copy must not replace it.
     for (const each of response.conversations)
       if (!known.has(each.id)) known.set(each.id, page.known.get(each.id) ?? each);
     this.#token = response.nextPageToken;

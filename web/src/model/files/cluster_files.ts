@@ -38,8 +38,8 @@ interface DownloadLink {
 
 export class ClusterFiles implements Files {
   readonly #links = signal<ReadonlyMap<bigint, DownloadLink>>(new Map());
-  // The files that this tab's own calls have shown to be deleted. A message that is already loaded may not
-  // mark such a file as gone.
+  // The files that this tab knows to be deleted, from the response to one of its own calls. A message that
+  // was loaded earlier might still list such a file without `gone` set.
   readonly #gone = signal<ReadonlySet<bigint>>(new Set());
   readonly #cache = new PictureCache();
   readonly #reads = new ConcurrencyLimiter(kMaxConcurrentReads);

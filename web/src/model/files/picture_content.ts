@@ -20,8 +20,9 @@ export function backgroundFor(pixels: ArrayLike<number>): string {
   return dark <= total * kNegligible ? '#2b303a' : '#9ea3ac';
 }
 
-// Recognizes animated WebP, PNG and AVIF files. GIF files are not examined: they keep their still preview,
-// which the views label as a GIF based on the media type.
+// Recognizes animated WebP, PNG and AVIF files, which get no preview because a preview would not move.
+// Returns false for every GIF file, so a GIF does get a static preview. The views label that preview as a
+// GIF, based on the file's media type.
 export function isAnimation(bytes: Uint8Array): boolean {
   const header = new TextDecoder('latin1').decode(bytes.subarray(0, kHeader_bytes));
   if (header.startsWith('WEBPVP8X', 8)) return ((bytes[20] ?? 0) & 2) !== 0;

@@ -83,9 +83,9 @@ export class Reading {
   }
 
   // Returns how many more messages must be loaded to reach the first unread one and a few before it.
-  // `newestFirst` holds the messages fetched so far. Returns zero once it holds kMaxLoadedUnread messages.
-  // Also returns zero if marking as read is off, because opening the timeline at the first unread message is
-  // then not useful.
+  // `newestFirst` holds the messages fetched so far. Returns zero once `newestFirst` holds kMaxLoadedUnread
+  // messages. Also returns zero if marking as read is off, because opening the timeline at the first unread
+  // message is then not useful.
   missingUnread(newestFirst: readonly Message[]): number {
     if (!this.#isEnabled || newestFirst.length >= kMaxLoadedUnread) return 0;
     const missing = this.#options.unreadCount() - this.#unreadIn(newestFirst).length;
@@ -116,8 +116,8 @@ export class Reading {
   }
 
   // Called while reading is paused. If the user opened a reply from Activity, marks the thread as read up to
-  // that reply, so that the thread's own item does not stay unread. Does nothing if an earlier unread reply
-  // is off screen.
+  // that reply, so that the activity item for the thread as a whole does not stay unread. Does nothing if an
+  // earlier unread reply is off screen.
   #markUpToOpenedItem(visible: ReadonlySet<bigint>): void {
     const openedItem = this.#openedItem;
     if (!this.#options.isThread || openedItem === undefined || !visible.has(openedItem)) return;

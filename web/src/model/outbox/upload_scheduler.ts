@@ -1,6 +1,6 @@
-// Decides which outbox entries upload their files now. In each conversation, that is the first entry that
-// still has files to upload and that this tab may send. An entry stays `queued` during its upload, and other
-// messages can overtake it.
+// Decides which outbox entries upload their files now. The outbox passes in the entries that this tab may
+// send. Among those, the scheduler picks each conversation's first entry with files left to upload. An entry
+// stays `queued` during its upload, and other messages can overtake it.
 import { signal } from '@preact/signals';
 
 import { pause, type FailoverCaller } from '../../api/failover_caller';

@@ -1,5 +1,5 @@
-// Caches a protobuf message in the store, so that the web app can start while no node is reachable. A burst
-// of changes results in a single write.
+// Caches a protobuf message in the browser's IndexedDB (see store.ts), so that the web app can start while no
+// node is reachable. A burst of changes results in a single write.
 import {
   create,
   fromBinary,

@@ -72,8 +72,9 @@ export const labelOf = (text: string): string | undefined => byText.get(text)?.l
 // Returns the emoji with the given skin tone. `tone` is from 1 to 5, or 0 for no skin tone.
 export const withTone = (emoji: Emoji, tone: number): string => emoji.tones[tone - 1] ?? emoji.text;
 
-// An emoji matches if each word of the query is the start of one of its keywords. Exact matches of a
-// shortcode or label come first, then the shortcodes that start with the query, shortest first.
+// An emoji matches if each word of the query is the start of one of the emoji's keywords. The emoji whose
+// shortcode or label equals the query come first. Next come the emoji with a shortcode that starts with the
+// query, sorted by the length of that shortcode, shortest first.
 export function searchEmojis(query: string): Emoji[] {
   const words = wordsOf(query);
   if (words.length === 0) return [];

@@ -1,5 +1,6 @@
-// Reports that a part of the web app could not be downloaded. After an upgrade the nodes no longer have the
-// parts of the old release, so only a reload helps.
+// Reports that a part of the web app could not be downloaded. The notice offers to reload the page. A tab
+// that was opened before an upgrade requests the parts of the old release, which the nodes no longer have.
+// Only a reload helps then, because it starts the new release.
 import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import './load_failure.css';

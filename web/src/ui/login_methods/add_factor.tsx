@@ -17,7 +17,8 @@ export function useAddFactor({ logins, methods }: OwnLogins, closed: () => void)
   const { guard, loginDialog } = useRecentLogin();
   const [begun, setBegun] = useState<{ enrollment: Enrollment; kind: FactorKind | undefined }>();
   const interrupted = (kind?: FactorKind) => ({ name: 'add_factor', argument: kind ?? '' }) as const;
-  // In a chat that requires a second factor, the user may have added the first one while logging in again.
+  // Opens the setup after the user had to log in again, because adding a factor needs a recent login. If the
+  // chat requires a second factor and the account had none, the user may have added one during that login.
   // The setup is then skipped.
   const openAfterLogin = async (enrollment: Enrollment, kind?: FactorKind): Promise<void> => {
     const now = await logins.methods();

@@ -76,8 +76,9 @@ export class ListViewport {
     const last = messages.at(-1);
     const isUnsentAdded = last?.mine && last.id === undefined && last.key !== this.messages_.at(-1)?.key;
     if (isUnsentAdded && !hasNewer && this.messages_.length > 0) this.target_ = { kind: 'newest' };
-    // Scroll to the start position when the first load ends. If the user has already scrolled in the cached
-    // messages that were shown until then, do so only if the timeline was opened at a specific message.
+    // Scroll to the start position when the first load ends. Until then, the list shows cached messages. If
+    // the user has already scrolled in those, stay at the user's position, unless the timeline was opened at
+    // a specific message.
     if (start && !this.start_ && (start.kind === 'message' || !this.wasScrolled_))
       this.target_ = start.kind === 'default' ? { kind: 'first_unread' } : start;
     this.start_ = start;

@@ -19,8 +19,8 @@ const kMinute_ms = 60_000;
 
 type KnownRoom = Pick<Room, 'id' | 'name'>;
 
-// The rooms that the user can see, by their lower-case names. It starts with the user's own rooms, and asks
-// the cluster about other names as they appear.
+// The rooms that the user can see, by their lower-case names. This class starts with the user's own rooms,
+// and asks the cluster about other names when they appear in messages.
 class RoomNames {
   readonly byName: ReadonlySignal<ReadonlyMap<string, KnownRoom>>;
   private readonly found = signal<ReadonlyMap<string, KnownRoom>>(new Map());
@@ -32,8 +32,9 @@ class RoomNames {
     app: App,
     private readonly team: Team,
   ) {
-    // The user's rooms are joined into a string, which compares by value. Links then render again only when a
-    // room's name or the set of rooms changes, and not with every message.
+    // `app.conversations` changes with every message. `own` reduces it to one string with the ids and names
+    // of the user's rooms. Signals compare strings by value, so the links render again only when a room's
+    // name or the set of rooms changes.
     const own = computed(() =>
       app.conversations.value
         .flatMap(({ room }) => (room && !room.group ? `${room.id} ${room.name}` : []))
@@ -47,9 +48,10 @@ class RoomNames {
     });
   }
 
-  // Finds the rooms for `candidates`, which are possible room names from messages. Loads the list of rooms,
-  // which has their current names, at most once a minute. Also asks the server about new candidates, up to
-  // kMostLookupsPerMinute, because a candidate may be a room's former name.
+  // Finds the rooms for `candidates`, which are possible room names from messages. Loads the list of rooms at
+  // most once a minute. That list has only each room's current name, but a candidate may be a former name. So
+  // this method also asks the cluster about each candidate that it has not asked about before, up to
+  // kMostLookupsPerMinute.
   lookUp(candidates: readonly string[]): void {
     const { rooms } = this.team;
     if (Date.now() - this.askedSince_ms > kMinute_ms) {

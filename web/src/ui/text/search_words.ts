@@ -29,8 +29,8 @@ const kSpellings: Readonly<Record<string, string>> = {
   '\u06d5': '\u0647',
   '\u0671': '\u0627',
 };
-// A character with everything that normalization may compose with it: marks, Hangul vowels and finals,
-// half-width voicing marks.
+// Matches one character, and the characters after it that Unicode normalization may merge into it. Those are
+// combining marks, Hangul vowels and final consonants, and the voicing marks of half-width Katakana.
 const kCluster = /.(?:\p{M}|[\u1160-\u11ff\uff9e\uff9f])*/gsu;
 const kOptionalMark =
   /\u0640|(?<![иу](?=\u0306)|і(?=\u0308)|[гк](?=\u0301))(?=[\u0300-\u036f]|[\u0591-\u06ff])\p{M}/gu;
@@ -52,8 +52,8 @@ const kWord = new RegExp(
 );
 
 // Converts a decimal digit of any script to ASCII. Unicode encodes each script's digits as a run from 0 to 9,
-// so the value is the distance from the start of the run. It is taken modulo 10 because some runs are
-// adjacent.
+// so the value is the distance from the start of the run. Some runs are adjacent, so the loop may go back to
+// the start of an earlier run. Taking the distance modulo 10 corrects for that.
 function asciiDigit(digit: string): string {
   const code = digit.codePointAt(0) ?? 0;
   let first = code;
