@@ -13,8 +13,8 @@ import { call, kBigRoom, kPassword, kReader, seedChat, startNode } from './seede
 const expect = expectByDefault.configure({ timeout: 30_000 });
 const kChatterMessages = 500;
 
-// Sends mentions, replies and a direct message to the reader, with many other messages in between. Returns the
-// texts that are meant for the reader, without the mention.
+// Sends mentions, replies and a direct message to the reader, with many other messages in between. Returns
+// the texts that are meant for the reader, with the reader's @name removed from them.
 async function sendWhileReaderIsAway(origin, { tokens: [reader, writer], roomIds }) {
   const send = async (token, message) =>
     (await call(origin, 'MessageService/SendMessage', message, token)).position;

@@ -65,9 +65,9 @@ test('two browsers chat live through two different nodes, without polling', asyn
     await expect(anns.message('All five.')).toBeVisible();
     await bens.expectCommitted('All five.');
     for (const line of lines) await anns.expectStatus(line, 'Read');
-    // The tab should have made requests only for reading and replying. If there is no leader or a node is slow, it also
-    // retries and probes other nodes. A retried write has the same request id and thus the same body, so `writes`
-    // counts distinct bodies.
+    // The tab should have made requests only for reading and replying. If there is no leader or a node is
+    // slow, it also retries and probes other nodes. A retried write has the same request id and thus the same
+    // body. To count such a write only once, `writes` returns the number of distinct bodies.
     const all = (wanted: string): Request[] => asked.filter((request) => methodOf(request) === wanted);
     const writes = (wanted: string): number =>
       new Set(all(wanted).map((request) => request.postDataBuffer()?.toString('latin1'))).size;
@@ -211,8 +211,8 @@ test('a message can be copied, and deleted for one user only', async ({ open, pe
   await chat.open(ben.name);
   const first = chat.messages.first();
   await first.hover();
-  // The toast is shown for only 2.6 s. Wait for it inside the browser, because a slow test process could miss
-  // it.
+  // The toast is shown for only 2.6 s. Look for it with a script that runs in the page. If the test process
+  // polled for the toast instead, it could be too slow to see it.
   const said = chat.page.waitForFunction(() => document.querySelector('.toast')?.textContent === 'Copied.');
   await Promise.all([said, first.getByRole('button', { name: 'Copy text' }).click()]);
   expect(await chat.page.evaluate(() => navigator.clipboard.readText())).toBe(text);

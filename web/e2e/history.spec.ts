@@ -33,15 +33,15 @@ async function climb(chat: ChatPage): Promise<Climb> {
       for (const element of shown) seen.add(element.querySelector('.body')?.textContent ?? '');
       mostShown = Math.max(mostShown, shown.length);
     };
-    // Measure from the top of the list and not of the window, because the web app preserves only a message's
-    // position relative to the list.
+    // Measure from the top of the list, not from the top of the window. When the web app adds older messages,
+    // it keeps a visible message in place only relative to the list.
     const topOf = (element: Element): number =>
       element.getBoundingClientRect().top - log.getBoundingClientRect().top;
     const isStart = (): boolean => log.textContent.includes('This is the beginning of your conversation');
     take();
     for (let idle = 0; idle < 600; ) {
-      // Stop short of the top. There the browser clamps the scroll position to 0, which could hide a wrong
-      // movement.
+      // Scroll up, but stop short of the top. At the top the browser clamps the scroll position to 0, which
+      // could hide a wrong adjustment of that position by the web app.
       log.scrollTop = Math.min(log.scrollTop, 150);
       const edge = log.getBoundingClientRect().top;
       const anchor = all().find((element) => element.getBoundingClientRect().bottom > edge);

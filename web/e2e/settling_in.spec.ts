@@ -1,5 +1,5 @@
-// Follows a team from an empty chat to its first group message. The usual fixtures create an account, so this
-// test starts a node of its own.
+// Follows a team from an empty chat to its first group message. The usual fixtures create an account, so
+// their chat is never empty. This test therefore starts a node of its own.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// Keeps the view, the selected run and the step in the address, as in #examples/split-brain/3. So every step
-// can be bookmarked, and survives a reload.
+// Uses the page's URL to store the current view, run and step, as in #examples/split-brain/3. Every step can
+// therefore be bookmarked, and survives a reload.
 import { useEffect, useState } from 'preact/hooks';
 
 export interface Route {

@@ -1,5 +1,5 @@
-// Tests that a lagging node cannot roll back the state of an open thread, and that the thread follows a
-// cluster that was restored from a backup.
+// Tests that a lagging node cannot roll back the state of an open thread, but that the thread does accept the
+// older state of a cluster that was restored from a backup.
 import { clone, create } from '@bufbuild/protobuf';
 import { expect, test, vi } from 'vitest';
 

@@ -1,6 +1,6 @@
-// Creates request ids, which are UUIDv7 values and so contain the time of a write's first attempt. If a node
-// reports that this machine's clock is wrong (REQUEST_ID_AHEAD and REQUEST_ID_FORGOTTEN carry server_time),
-// later ids use the node's time.
+// Creates request ids, which are UUIDv7 values and so contain the time of a write's first attempt. If this
+// machine's clock is wrong, a node may refuse an id with the error REQUEST_ID_AHEAD or REQUEST_ID_FORGOTTEN.
+// Both errors carry the node's time in server_time, and later ids use that time.
 const kMaxAhead_ms = 60_000; // The cluster refuses ids that are further ahead of its clock than this.
 
 export class RequestIds {
@@ -23,8 +23,8 @@ export class RequestIds {
   }
 
   // Estimates how long it will be until the cluster accepts `requestId`, whose timestamp is too far ahead.
-  // The estimate uses the clock value that a node last reported. That report took a while to arrive, so the
-  // real wait may be shorter.
+  // The estimate uses the clock value that a node last reported. The node's clock kept running while that
+  // report was in transit, so the clock is further ahead than assumed here, and the real wait may be shorter.
   timeUntilAccepted_ms(requestId: string): number {
     const time_ms = parseInt(requestId.replace('-', '').slice(0, 12), 16);
     return time_ms - (this.now() + this.offset_ms) - kMaxAhead_ms;

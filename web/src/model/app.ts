@@ -211,8 +211,8 @@ class ParleyApp implements RunningApp {
           this.#account.value = id === undefined ? undefined : this.#signIn(store, id);
         });
       }),
-      // Once an account has asked for pushes in this browser, load the integrations right away, because they
-      // contain the code that keeps the push subscription up to date.
+      // Once an account has asked for pushes in this browser, download the code for integrations (bots, hooks
+      // and pushes) right away, because that code keeps the push subscription up to date.
       effect(() => {
         if (this.settings.pushAccount.value !== '') untracked(() => void this.integrations());
       }),

@@ -30,8 +30,8 @@ export class ConversationRows {
       ),
     ({ key }) => key,
   );
-  // The counts of direct conversations come from `context.unread` and not from the rows, because a
-  // conversation on a page that is not loaded has no row.
+  // The counts of direct conversations come from `context.unread` and not from the rows. The list of direct
+  // conversations is loaded page by page, so some conversations may have no row yet.
   readonly totalUnread = computed(() => {
     const { unread, preferences } = this.#context;
     let total = 0;
@@ -66,9 +66,9 @@ export class ConversationRows {
     };
   }
 
-  // Returns the number of unread activity items in the room. Until the activity has loaded, the number comes
-  // from the room list. If the cluster's state format has no activity yet, returns the number of unread
-  // mentions instead.
+  // Returns the number of unread activity items in the room. Until the Activity list has loaded, the number
+  // comes from the room list. If the cluster's state format is too old to support activity items, returns the
+  // number of unread mentions instead.
   #activityCount(room: Room): number {
     const { activity, rooms } = this.#context;
     if (!activity.isAvailable.value) return room.mentions;

@@ -1,5 +1,6 @@
-// Opens the scenes of scenes.tsx in a browser. They are built with Vite, and served with the web app's content
-// security policy (src/gateway/web/web_app_server.cc), except that they may connect only to their own origin.
+// Opens scenes in a browser. A scene shows the web app in a prepared state, and is defined in scenes.tsx. The
+// scenes are built with Vite, and served with the web app's content security policy
+// (src/gateway/web/web_app_server.cc), except that they may connect only to their own origin.
 import { createServer, type Server } from 'node:http';
 import { mkdtempSync, readFileSync, rmSync, existsSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';

@@ -79,8 +79,9 @@ export function createAdmin(caller: FailoverCaller, chatName: Signal<string>): A
     ...settingsMethods(caller, chatName),
     ...loginAdminMethods(caller),
     ...erasureAdminMethods(caller),
-    // Like a login, this write has no request id and is retried like a read. A retry can leave an extra link
-    // behind, which is harmless because its code was never shown.
+    // Creating a link is a write, but like a login it has no request id. It therefore goes through
+    // `caller.read`, which retries without one. A retry can create an extra link. That link is harmless,
+    // because nobody has seen the secret code that is needed to use it.
     invite: (uses, days, roomIds = []) =>
       toOutcome(caller.read(admins.createInvitation, { uses, days, roomIds: [...roomIds] }), newLinkOf),
     resetLink: (person) =>

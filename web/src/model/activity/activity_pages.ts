@@ -84,8 +84,8 @@ export class ActivityPages {
     }
     // The call failed, or a lagging node answered it. The reload fetches the new page too.
     void this.refetcher.request();
-    // While the end of the list is visible, the view asks for more items again as soon as this call
-    // returns. Wait first, so that the call is not repeated in a tight loop.
+    // While the end of the list is visible, the view asks for more items again as soon as this method
+    // returns. Wait before returning, so that the view does not repeat the failed call in a tight loop.
     await pause(kRetryDelay_ms, this.#context.lifetime);
   }
 

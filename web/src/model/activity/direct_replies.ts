@@ -1,6 +1,6 @@
-// The user's unread replies that belong only in a thread of a direct conversation. They are ordinary unread
-// direct messages and have no activity items. The conversation does not show them, so the views need this
-// list to lead the user to their threads.
+// The unread thread-only replies that the user has received in direct conversations. These replies are
+// ordinary unread direct messages and have no activity items. A conversation does not show its thread-only
+// replies, so the views need this list to lead the user to the threads that contain them.
 import { computed, signal } from '@preact/signals';
 
 import { MessageService, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
@@ -54,9 +54,10 @@ export class DirectReplies {
       onLoaded: (loaded, position) => {
         const later = context.feed.since(position);
         this.#replies.value = later.reduce((replies, event) => this.#withEvent(replies, event), loaded);
-        // A restored cluster's log positions can be lower than the previous cluster's. Until a response from the
-        // restored cluster is accepted, `apply` therefore treats new events as already loaded, and skips them. Check
-        // the events again here, because a skipped "Mark unread" must still cause a reload.
+        // `apply` skips every event at or below the position at which the list was last loaded. A cluster
+        // that was restored from a backup can have lower positions than that, so `apply` may have skipped its
+        // new events until this response arrived. Check the events again here, because a skipped "Mark
+        // unread" must still cause a reload.
         for (const event of later) this.#reloadIfMarkedUnread(event);
       },
     });

@@ -111,8 +111,8 @@ export class ReadState {
 
   async markUnread(messageId: bigint): Promise<Outcome> {
     const { caller } = this.#context;
-    // Take the token before the flush, so that the write uses the current session even if another account
-    // logs in during the flush.
+    // Take the token before the flush, because another account may log in during the flush. The write must
+    // still use the session in which the user asked for it.
     const { token } = caller;
     // Send the pending read marks first, because one that arrived after this write would undo it. Send them
     // even if the cluster seems to be read-only: that information comes from the last heartbeat and may be
@@ -123,8 +123,8 @@ export class ReadState {
     );
   }
 
-  // When the user marks a message as unread, on any device, drops the local read marks that would still show
-  // the message as read.
+  // Handles an event which says that the user has marked a message as unread, on any device. Drops the local
+  // read marks that would still show the message as read.
   apply(event: WatchResponse): void {
     const change = markedUnreadBy(event);
     if (!change) return;
@@ -137,8 +137,9 @@ export class ReadState {
     this.threads.forgetConfirmed();
   }
 
-  // Drops the local read marks that the cluster has confirmed. This is needed after missed events, which may
-  // have marked any message as unread.
+  // Drops the local read marks that the cluster has confirmed. This is needed after the tab has missed
+  // events. A missed event may have marked any message as unread, and a local read mark would still show that
+  // message as read.
   forgetConfirmed(): void {
     this.rooms.forgetConfirmed();
     this.threads.forgetConfirmed();

@@ -33,8 +33,9 @@ function currentPermission(): Permission {
   return 'Notification' in window && 'serviceWorker' in navigator ? Notification.permission : 'unsupported';
 }
 
-// Returns a function that runs actions on the service worker one after another. Otherwise a notification
-// could be closed before it has been shown, and would then stay on screen.
+// Returns a function that runs actions on the service worker one after another. Otherwise an action that
+// closes a notification could overtake the action that shows it. The close would then find nothing, and the
+// notification would stay on screen.
 function workerQueue(): (act: (worker: ServiceWorkerRegistration) => Promise<void>) => void {
   let queue = Promise.resolve();
   return (act) => {

@@ -1,5 +1,6 @@
-// Reads from the cluster. It tries a linearizable read first, and falls back to a stale read if no node can
-// serve the first read. While the cluster is known to be read-only, it makes only the stale read.
+// ClusterReader makes read calls to the cluster. It tries a linearizable read first, and falls back to a
+// stale read if no node can serve the first read. While the cluster is known to be read-only, it makes only
+// the stale read.
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import type { FailoverCaller, CallOptions } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';

@@ -82,7 +82,7 @@ export interface ChatInfo {
 export interface Access {
   registration(): Promise<Registration>; // Calls chatInfo(), and returns only the registration policy.
   // Loads the chat's information, and updates `chatName` and `chat`. If the call fails, returns the previous
-  // result, or reports open registration if there is none.
+  // result, or a default if no call has succeeded yet. The default says that anyone may register.
   chatInfo(): Promise<ChatInfo>;
   // The chat's name, which is loaded by chatInfo() and at each login. May be empty.
   readonly chatName: ReadonlySignal<string>;

@@ -26,9 +26,9 @@ export class Database {
     this.#createSchema = createSchema;
   }
 
-  // Runs `body` in one transaction. `body` returns a function, which is called after the commit to produce the result.
-  // A failed transaction is retried once on a new connection. It may have been committed although it seemed to fail, so
-  // `body` must be safe to run twice.
+  // Runs `body` in one transaction. `body` returns a function, which is called after the commit to produce
+  // the result. A failed transaction is retried once on a new connection. The first transaction may have been
+  // committed although it seemed to fail, so `body` must be safe to run twice.
   async transact<T>(
     stores: readonly string[],
     mode: IDBTransactionMode,

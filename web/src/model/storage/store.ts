@@ -1,8 +1,8 @@
-// The data that survives a reload, in IndexedDB: the outbox, and cached lists for starting while no node is
-// reachable. An outbox entry that IndexedDB rejects is kept in its tab's memory.
+// The data that survives a reload, in IndexedDB: the outbox, and cached lists with which the app can start
+// while no node is reachable. An outbox entry that IndexedDB rejects is kept in its tab's memory.
 //
-// Attachment, OutboxFile and OutboxEntry are stored as they are, so their field names and state names must
-// not change.
+// Attachment, OutboxFile and OutboxEntry are stored as they are, so their field names, and the values of
+// OutboxEntry's `state`, must not change.
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
 import type { FileMetadata } from '../contract/files';
@@ -89,8 +89,9 @@ function accountKeyOf({ account, threadId, files }: NewEntry): string {
 }
 const attachmentsKey = (key: string): string => `files.${key}`;
 
-// Returns the bounds of an account's cache keys. The key of a page of messages is "ACCOUNT.c" followed by digits, and
-// a colon sorts right after the digits.
+// Returns the lower and upper bound of an account's cache keys. The key of a page of messages is "ACCOUNT.c"
+// followed by digits. The character ':' sorts right after '9', so "ACCOUNT.c:" is an upper bound for those
+// keys.
 const cacheRange = (account: string, onlyMessages = false): [string, string] =>
   onlyMessages ? [`${account}.c0`, `${account}.c:`] : [`${account}.`, `${account}/`];
 
@@ -195,9 +196,10 @@ class DatabaseStore {
   }
 }
 
-// Saves entries in the database where possible, and otherwise in memory: the database may be unavailable or full, and a
-// private window of WebKit stores no Blobs. Once an entry is in the database, it never moves to memory, because another
-// tab could then send it a second time.
+// Saves entries in the database where possible, and otherwise in memory: the database may be unavailable or
+// full, and a private window of WebKit stores no Blobs. Once an entry is in the database, it never moves to
+// memory. The failing database could keep its copy of the entry, and another tab could then send that copy
+// too.
 class FallbackStore implements Store {
   readonly isShared = true;
   readonly isFailing = computed(() => this.#listFailed.value || this.#entryFailed.value);
@@ -213,8 +215,9 @@ class FallbackStore implements Store {
   }
 
   async add(entry: NewEntry, attachments?: readonly Attachment[]): Promise<OutboxEntry> {
-    // Entries in the database are sent before those in memory. So that the new entry cannot overtake an
-    // earlier one, it goes to memory if an entry of the same kind (with files, or without) is waiting there.
+    // Entries in the database are sent before those in memory. If an earlier entry is waiting in memory, the
+    // new entry therefore goes to memory too, so that it cannot overtake the earlier one. This applies only
+    // if both entries have files or neither has, because a message without files need not wait for an upload.
     const mustFollow = (await this.#memory.list(entry.account)).some(
       ({ state, files }) => state !== 'failed' && !files === !entry.files,
     );

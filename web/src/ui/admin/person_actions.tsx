@@ -1,5 +1,5 @@
-// The buttons with which an admin renames or erases a person, or changes how that person logs in, and the
-// list of deleted accounts.
+// The buttons with which an admin renames or erases a person, or changes how that person logs in. This file
+// also contains the list of deleted accounts.
 import { useState } from 'preact/hooks';
 import { failure } from '../../model/common/outcomes';
 import type { Admin, DeletedAccount, ManagedAccount } from '../../model/contract/accounts';

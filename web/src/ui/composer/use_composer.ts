@@ -74,9 +74,10 @@ function useTextarea(text: string, target: unknown, inThread: boolean) {
   return input;
 }
 
-// Replacing shortcodes needs the emoji catalog. If a message may contain shortcodes, `sendSoon` therefore waits for the
-// catalog's download before sending, for at most kLongestWaitForEmojis_ms. `flush` sends a waiting message at once, so
-// that the user's further typing cannot become part of that message.
+// Replacing shortcodes needs the emoji catalog. If a message may contain shortcodes, `sendSoon` therefore
+// waits for the catalog's download before sending, for at most kLongestWaitForEmojis_ms. `flush` sends a
+// waiting message at once. The composer calls it when the user presses another key, so that the new text
+// cannot become part of the waiting message.
 function useWaitForEmojis() {
   const waiting = useRef<() => void>();
   const flush = (): void => {

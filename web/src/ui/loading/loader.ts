@@ -61,8 +61,8 @@ export function onDemand<T>(download: () => Promise<T>): OnDemand<T> {
 
 // The content security policy allows scripts only from the node that served the page, so no part can be
 // downloaded once that node has failed. The service worker normally caches all parts in advance. If there is
-// no service worker, as on plain HTTP, this function loads all parts shortly after the first view. It returns
-// a function that cancels the wait.
+// no service worker, as on plain HTTP, this function loads all parts shortly after the first view. It sets a
+// timer for that, and returns a function that cancels the timer.
 export function preloadWithoutServiceWorker(): () => void {
   const loadAll = async (): Promise<void> => {
     // A part may add further parts to the list as it loads.
