@@ -87,9 +87,9 @@ class CompilerCacheTest(unittest.TestCase):
         self.assertEqual(clone.build_and_run(), "header 2, source 2")
 
     def test_two_versions_of_a_header_do_not_share_a_cache_entry(self):
-        # The two versions differ only in a comment, which ccache leaves out of its key. Without the checksums from
-        # compile_header.sh, the second version would overwrite the cache entry of the first, and the second clone would
-        # get the wrong precompiled header.
+        # The original and the edited header differ only in a comment, which ccache leaves out of its key. Without the
+        # checksums from compile_header.sh, the edited header would overwrite the original's cache entry. The second
+        # clone, which has the original header, would then get the wrong precompiled header.
         first = self.clone("first")
         first.build_and_run()
         first.edit("src/tiny/value.h", "\n", "  // A comment.\n")

@@ -2,9 +2,10 @@
 //
 //   node bench/room_switch.mjs BASELINE_PARLEYD CANDIDATE_PARLEYD
 //
-// Both programs serve a copy of the same chat, which the baseline creates, so the baseline must not be the
-// newer release. All figures are CPU time of Chromium's main thread, on which other load has little effect.
-// The exit code is 1 if the candidate misses a limit.
+// The baseline creates a chat, and both programs serve a copy of it. The candidate must be able to read the
+// baseline's data, so the baseline must not be the newer release. All figures are CPU time of Chromium's main
+// thread, on which other load has little effect. The exit code is 1 if the candidate exceeds kMaxRatio or
+// kMaxTask_ms.
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -24,8 +24,9 @@ export interface FreeRun {
   readonly save: () => void;
 }
 
-// Returns the trace with `change` applied. Leaves out the title, the description and the guarantee that a
-// counterexample claims to violate, because they may not be true of the edited trace.
+// Returns the trace with `change` applied. A trace file can also have a title, a description and the name of
+// a promise that the trace breaks. The result leaves these out, because they may not be true of the edited
+// trace.
 function edited({ protocol, seed, steps }: Trace, change: Partial<Trace>): Trace {
   return { protocol, ...(seed === undefined ? {} : { seed }), steps, ...change };
 }

@@ -1,7 +1,8 @@
 // Usage: weigh.mjs [DIST]
 //
-// Prints the size of each built file, uncompressed and compressed as a node serves it. Fails if the files of
-// the first view exceed the budget with gzip. e2e/download_size.spec.ts checks that a browser needs no others.
+// Prints the size of each built file, uncompressed and compressed as a node serves it. Fails if the gzipped
+// files of the first view together exceed `budget_bytes`. e2e/download_size.spec.ts checks that a browser can
+// show the login screen and the start screen without any further files.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -14,8 +15,9 @@ const files = readdirSync(dist, { recursive: true })
   .filter((name) => statSync(join(dist, name)).isFile())
   .sort();
 
-// The first view consists of the document, the service worker, the files that the document names, and their
-// static imports. The loop also visits the files that it adds.
+// The first view consists of index.html, the service worker, the files that index.html references, and their
+// static imports. The loop finds indirect imports too, because iterating over a Set also visits the elements
+// that are added meanwhile.
 const firstView = new Set(['index.html', 'sw.js']);
 for (const name of firstView) {
   const reference = name.endsWith('.html')

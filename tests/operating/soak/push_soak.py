@@ -190,8 +190,9 @@ class Push(PushTest):
                 self.enable_push()
             else:
                 self.subscribe_everyone(status=status)
-        # A restart empties SQLite's WAL. Otherwise the writes of the setup would decide which clusters have to pay for a
-        # checkpoint during the measurement.
+        # Restart each cluster to empty SQLite's WAL. A checkpoint runs when that WAL reaches a size limit, and the
+        # setups above write different amounts to it. Without the restart, only some of the clusters might be slowed by
+        # a checkpoint during the measurement.
         for cluster in clusters.values():
             cluster.stop()
             cluster.start()

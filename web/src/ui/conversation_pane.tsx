@@ -49,9 +49,9 @@ function Conversation({ opened, room }: { readonly opened: OpenConversation; rea
   const view = useView();
   const timeline = useMemo(() => {
     const at = view.jumpTarget.peek();
-    // Jumping to an activity item marks that item as read. But if a thread is being opened too, the chosen
-    // item belongs to a reply in that thread. This timeline then jumps to the thread's first message, whose
-    // own item must stay unread.
+    // With `isActivity`, the conversation's timeline marks the activity item of the message `at` as read.
+    // That would be wrong if a thread is being opened too. The user has then chosen the item of a reply in
+    // that thread, but `at` is the thread's first message, whose own item must stay unread.
     const isActivity = view.jumpIsActivity.peek() && view.thread.peek() === null;
     return view.app.open(opened.peer, at === null ? {} : { at, isActivity });
   }, [view, opened.visit]);

@@ -1,5 +1,5 @@
-// Shows the open dialog or profile card. Each is loaded on demand, except the switcher, because people type
-// into the switcher right after pressing its shortcut.
+// Shows the open dialog or profile card. Each is loaded on demand, except the quick switcher (Ctrl-K). People
+// start typing right after they press Ctrl-K, so the switcher must open without waiting for a download.
 import { QuickSwitcher } from './search/quick_switcher';
 import { lazyComponent } from './state/on_demand';
 import { useView } from './state/view_state';

@@ -301,8 +301,9 @@ export class EventFeed implements WatchHandler {
       return;
     }
     this.#writable.value = true;
-    // Move the stream to `node`, which has reported that the cluster is writable. The successful probe has made `node`
-    // the preferred node, so the watch tries it first when it reconnects.
+    // Move the watch to `node`, which has reported that the cluster is writable. switchNode() makes the watch
+    // reconnect. The watch then tries `node` first, because the successful probe has made `node` the
+    // preferred node.
     if (node !== this.#node) this.#watch?.switchNode();
   }
 
@@ -338,8 +339,9 @@ export class EventFeed implements WatchHandler {
       return;
     }
     if (isLeader) {
-      // Of the remaining messages, the leader tab handles only another tab's report of a sent message. It ignores any
-      // events that a previous leader tab forwarded, because its own stream delivers the same events.
+      // Of the remaining kinds of TabMessage, the leader tab handles only an 'outbox' that carries a
+      // committed chat message. The leader tab ignores any events that a previous leader tab forwarded,
+      // because its own stream delivers the same events.
       if (message.kind === 'outbox' && message.sent)
         this.#handler.onSent(fromBinary(MessageSchema, message.sent));
       return;
@@ -370,12 +372,14 @@ export class EventFeed implements WatchHandler {
   }
 
   #onForwardedEvent(from: bigint, response: WatchResponse): void {
-    // Ignore events while the lists are still loading. If the lists miss this event, the next forwarded
-    // response reveals the gap.
+    // Ignore events until this tab has loaded its lists, such as the list of rooms. If the loaded lists turn
+    // out to lack this event, the next forwarded response has a `from` that is greater than `#position`. The
+    // code below then reloads the lists.
     if (this.#position === undefined) return;
-    // The cluster may have been restored from a backup while the browser had suspended this tab. A leader tab
-    // that was opened after the restore gets no resync that it could forward. So this tab detects the restore
-    // from the cluster id in the forwarded heartbeats.
+    // Normally the leader tab's watch detects a restore from a backup, and the leader tab posts 'resync' to
+    // make the other tabs reload. But this tab may have been suspended during the restore, and the current
+    // leader tab may have been opened afterwards. That leader tab has never seen the old cluster, so it posts
+    // no 'resync'. This tab therefore detects the restore from the cluster id in the forwarded heartbeats.
     const { event } = response;
     const clusterId = event.case === 'heartbeat' ? event.value.asOf?.clusterId : undefined;
     const isNewCluster = !!clusterId && clusterId !== this.#clusterId;

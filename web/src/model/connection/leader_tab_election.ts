@@ -14,8 +14,9 @@ import type { Connection } from '../contract/app';
 // The messages that tabs exchange. Byte arrays hold a protobuf WatchResponse or Message. Tabs may run
 // different releases, so the field names and values must not change.
 export type TabMessage =
-  // The leader tab forwards a response of its watch to the other tabs. The response covers all positions after `from`
-  // up to `position`. It does not always contain an event for this account.
+  // The leader tab forwards a response of its watch to the other tabs. The response covers all positions
+  // after `from` up to `position`. Some responses, such as heartbeats, contain no event for this account and
+  // only advance the position.
   | { readonly kind: 'event'; readonly from: bigint; readonly position: bigint; readonly bytes: Uint8Array }
   | { readonly kind: 'resync'; readonly position: bigint }
   | { readonly kind: 'connection'; readonly connection: Connection }

@@ -46,11 +46,12 @@ export class StaleResponseGuard {
     if (!this.isSameCluster(clusterId)) return false;
     if (this.hasUndeliveredChangesAfter(position)) return true;
     if (isComplete) return false;
-    // The response is incomplete, so the buffered events cannot bring it up to date. It counts as a rollback in three
-    // cases:
+    // The response is incomplete, which means that the buffered events cannot bring it up to date. Such a
+    // response counts as a rollback in three cases:
     // - The list already includes every change up to `position`.
     // - The list has shown a page that is at least as new as the response.
-    // - The feed has discarded an event after `position`, and so could not supply it for the response.
+    // - The feed has delivered an event after `position`, but no longer buffers it. The list may show that
+    //   event's change, and the response lacks it.
     // Otherwise the response is accepted, because it has changes that the list has missed.
     return (
       position <= this.#currentTo || position <= this.#highestPage || this.#feed.hasDiscardedSince(position)

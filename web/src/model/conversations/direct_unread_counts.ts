@@ -24,8 +24,9 @@ import type { Store } from '../storage/store';
 const kPageSize = 500;
 const kMaxPages = 20;
 
-// For each conversation, the log position of the page that its count came from. The count already includes all
-// messages up to that position, which can be later than the position of the first page.
+// The counts are loaded in pages, and each page can be read at a different log position. This maps each
+// conversation's id to the position of the page that held its count. The count already includes all messages
+// up to that position, so the events of those messages must not increase it again.
 type CountedAt = ReadonlyMap<bigint, bigint>;
 
 // Whether the event may change the counts in a way that only a reload reveals.

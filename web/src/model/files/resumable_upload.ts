@@ -51,8 +51,9 @@ export async function upload(job: Upload): Promise<void> {
   let { id } = file;
   try {
     if (id === undefined) {
-      // This call cannot be cancelled. If the user cancels the upload meanwhile, the new file must be deleted, and only
-      // this response has its id.
+      // This call deliberately does not use the abort signal. If the user cancels the upload meanwhile, the
+      // file that the call creates must be deleted. That needs the file's id, which only the call's response
+      // contains.
       const { fileId } = await caller.read(methods.createFile, {
         ...facts,
         sizeBytes: BigInt(facts.sizeBytes),

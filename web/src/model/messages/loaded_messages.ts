@@ -25,9 +25,10 @@ export class LoadedMessages {
     () => this.#joinsInRange(),
     ({ position }) => position,
   );
-  // Each page is read at some log position. This is the lowest such position among the pages loaded since the last
-  // reload began. So if a message with an id up to this position is not loaded, it has been deleted or is older than
-  // the loaded messages.
+  // Each page of messages is read at some log position. This is the lowest such position among the pages
+  // loaded since the last reload began. A message's id is its log position, so a message with an id up to
+  // this position was sent before any of those pages was read. If such a message is not loaded, it has
+  // therefore been deleted or is older than the loaded messages.
   lowestPagePosition = 0n;
   readonly #joins = signal<ReadonlyMap<bigint, JoinNotice>>(new Map());
   readonly #account: bigint;
@@ -52,8 +53,9 @@ export class LoadedMessages {
     switch (event.case) {
       case 'message':
         if (!isLate) this.add(event.value);
-        // Update the thread's summary here and not in `add`. Replies must be counted in log order, and the
-        // response to a send can arrive before the event of an earlier reply.
+        // Update the thread's summary here and not in `add`, because replies must be counted in log order.
+        // `add` is also called with the response to a send, and that response can arrive before the event of
+        // an earlier reply.
         if (threadIdOf(event.value) !== 0n) this.change((window) => window.withReply(event.value));
         return;
       case 'messageChanged': {
@@ -81,8 +83,8 @@ export class LoadedMessages {
       case 'accountGone':
         if (event.value.accountId !== this.#peer.id.peek()) return;
         this.#peer.isGone.value = true;
-        // Drop the user's own messages, because the cluster hides messages to a deleted account from their
-        // sender too.
+        // Drop the messages that the user sent to the deleted account. Once a recipient is deleted, the
+        // cluster no longer shows such messages even to their sender.
         this.drop(this.all.filter(({ senderId }) => senderId === this.#account).map(({ id }) => id));
         return;
       default:

@@ -1,5 +1,6 @@
-// Typing indicators: reports that the user is typing, and tracks who else is. Reports are not in the log and
-// may be lost, so they are never retried, and an indicator expires by itself.
+// Sends a typing notice when the user types, and tracks who else is typing. Typing notices are best effort:
+// they are not in the log, and are never retried. An indicator expires by itself unless another notice renews
+// it.
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';

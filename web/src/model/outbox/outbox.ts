@@ -5,8 +5,10 @@
 // same request id, unless it is certain that no attempt with that id can take effect. So reloads, lost
 // responses and a change of leader tab neither lose, duplicate nor reorder messages.
 //
-// A message with files is sent once its files are uploaded, and later messages do not wait for it. An entry that
-// could not be saved stays in memory, and the tab that holds it sends it.
+// The order has two exceptions:
+// - A message with files is sent once its files are uploaded, and later messages do not wait for it.
+// - An entry that could not be saved stays in memory. The tab that holds the entry sends it, possibly before
+//   older entries.
 import { computed, effect, signal, type ReadonlySignal } from '@preact/signals';
 import { toBinary } from '@bufbuild/protobuf';
 
@@ -32,10 +34,13 @@ import { UploadScheduler } from './upload_scheduler';
 
 const kFirstAttemptTimeout_ms = 2_500;
 const kMaxAttemptTimeout_ms = 10_000;
-// How long an attempt in flight can still take effect. When a node refuses a request id as too far in the
-// future, it also reports its clock. If the id becomes valid within this period, an attempt that is already
-// in flight with that id could still succeed, so the outbox keeps the id for its retries. The value covers
-// one attempt's timeout, the delay of the node's report, and the difference between two nodes' clocks.
+// How long an attempt in flight can still take effect. The value covers one attempt's timeout, the delay of a
+// node's response, and the difference between two nodes' clocks.
+//
+// A request id contains a timestamp. If that timestamp is too far in the future, a node refuses the id and
+// reports its own clock. The id becomes valid once the node's clock has caught up enough. If that happens
+// within this period, an attempt that is already in flight with the id could still succeed. The outbox then
+// retries with the same id, because a new id could duplicate the message.
 const kInFlightWindow_ms = 3 * kMaxAttemptTimeout_ms;
 const kFirstPause_ms = 100;
 const kMaxPause_ms = 2_000;
@@ -73,8 +78,8 @@ export class Outbox {
       return "Some messages can't be sent because this browser's storage isn't working. Parley keeps trying. Reloading the page may help.";
     return null;
   });
-  // The keys of the entries whose messages are committed. Such an entry stays in the outbox for as long as the
-  // browser's database is failing.
+  // The keys of the entries whose messages are committed. Such an entry cannot be deleted while the browser's
+  // database is failing. This set keeps it from counting as unsent in the meantime.
   readonly #committedKeys = signal<ReadonlySet<string>>(new Set());
   readonly #unsent = computed(() =>
     this.entries.value.filter(({ key, state }) => state !== 'failed' && !this.#committedKeys.value.has(key)),
@@ -164,8 +169,9 @@ export class Outbox {
 
   async discard(key: string): Promise<void> {
     const { before, after } = (await this.#change(key, (entry) => applyStep('discard', entry))) ?? {};
-    // Delete the uploaded files only if the entry has really left the outbox. Keep the files of an entry that
-    // failed with `canRetry` false, because its message may have been sent after all.
+    // Delete the uploaded files only if the entry has really left the outbox. Also keep the files if
+    // `canRetry` is false. That value can mean that the outcome of the send is unknown, so the message may
+    // have been sent after all.
     if (after || before?.canRetry === false) return;
     for (const { id } of before?.files ?? [])
       if (id !== undefined) deleteUnsentFile(this.#context.caller, id);
@@ -264,8 +270,8 @@ export class Outbox {
   async #send(entry: OutboxEntry): Promise<boolean> {
     const progress = new WriteProgress();
     const tried = new Set<string>();
-    // The request ids that this call has put on the entry. Any other id there comes from another tab or an
-    // earlier call.
+    // The request ids that this run of #send has put on the entry. Any other id on the entry comes from
+    // another tab or from an earlier run.
     const ownIds = new Set<string>();
     let current: OutboxEntry | undefined;
     for (let attemptCount = 0; ; ++attemptCount) {
@@ -324,9 +330,9 @@ export class Outbox {
     }
   }
 
-  // Whether the node refused the request id because its timestamp is too far in the future, although that timestamp
-  // will be valid soon. Another tab's attempt, or an attempt whose response was lost, could then still be accepted with
-  // that id.
+  // Whether the node refused the request id as too far in the future, and the id will become valid soon. An
+  // earlier attempt with that id may still be in flight: either another tab's attempt, or an attempt that got
+  // no response. The cluster could accept that attempt once the id is valid.
   #isAcceptedSoon(entry: OutboxEntry, error: AttemptError): boolean {
     return (
       error.info?.reason === 'REQUEST_ID_AHEAD' && this.#timeUntilAccepted_ms(entry) < kInFlightWindow_ms
@@ -337,15 +343,17 @@ export class Outbox {
     return this.#context.caller.requestIds.timeUntilAccepted_ms(entry.requestId ?? '');
   }
 
-  // Replaces a request id that was created with a wrong clock. Returns false if the entry must keep its id.
-  // If another tab has already replaced the id, that tab's id is used.
+  // Replaces a request id that a node has refused because the timestamp in the id is too old or too far in
+  // the future. Returns false if the entry must keep its id. If another tab has already replaced the id, that
+  // tab's id is used.
   async #changeId(entry: OutboxEntry, ownIds: Set<string>, error: AttemptError): Promise<boolean> {
     const requestId = this.#context.caller.requestIds.make();
     ownIds.add(requestId);
     const { after } = await this.#context.store.update(entry.sequence, (stored) => {
       if (stored.requestId !== entry.requestId) return stored;
-      // Keep the old id if the server will accept it soon. This is checked again with the current time, because this
-      // tab may have been frozen since the response arrived.
+      // Keep the old id if it will become valid soon, because an earlier attempt with it could then still
+      // succeed. #send has checked this already, but this tab may have been frozen since that check, so check
+      // again with the current time.
       if (stored.state !== 'sending' && this.#isAcceptedSoon(entry, error)) return stored;
       const renewed = applyStep('renew', stored);
       return renewed && { ...renewed, requestId };
@@ -419,8 +427,9 @@ export class Outbox {
   async #fail(entry: OutboxEntry, error: AttemptError, isUnknown: boolean): Promise<void> {
     const reasonText = errorMessage({ reason: error.info?.reason ?? 'UNAVAILABLE', message: error.message });
     const failure = isUnknown ? "Couldn't confirm whether this message was sent." : reasonText;
-    // Offer the user a retry only if the send is known to have had no effect and the refusal is not final. A
-    // retry uses the same request id, so it would get a final refusal again.
+    // Offer the user a retry only if the send is known to have had no effect and the refusal is not final.
+    // Retrying after a final refusal is useless: the retry would use the same request id, and the cluster
+    // would respond to that id with the same refusal.
     const canRetry = !isUnknown && isRefused(error) && !isFinal(error);
     await this.#context.store.update(entry.sequence, (stored) => {
       const failed = stored.requestId === entry.requestId ? applyStep('fail', stored) : undefined;

@@ -4,8 +4,9 @@ import { Dialog } from '../controls/dialog';
 import { useView } from '../state/view_state';
 import { installPrompt, isIos } from './installation';
 
-// iOS reads this link when the user chooses "Add to Home Screen". The link is not in index.html, where its picture
-// would count towards the size of the first view.
+// Adds a <link> element that names the app's icon. iOS reads that element when the user chooses "Add to Home
+// Screen". The element is not in index.html, because the icon would then count towards the size of the first
+// view.
 function addHomeScreenIcon(): void {
   if (document.querySelector('link[rel=apple-touch-icon]')) return;
   const link = document.createElement('link');

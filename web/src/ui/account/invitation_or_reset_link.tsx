@@ -83,8 +83,8 @@ export function AccountLinkForm({
   );
 }
 
-// Shown when a user who is already logged in opens an invitation or reset link. That user may be the admin who created
-// the link.
+// Shown when a user who is already logged in opens an invitation or reset link. The dialog lets the user stay
+// logged in, because the user may be the admin who created the link for somebody else.
 export function AccountLinkDialog({ accountLink }: { readonly accountLink: AccountLink }) {
   const { app, dropAccountLink } = useView();
   const session = app.session.value;

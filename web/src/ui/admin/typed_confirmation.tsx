@@ -1,5 +1,5 @@
-// Confirms an action that destroys data. The admin must type the name of its target, so that a stray click or key
-// press cannot start it.
+// Asks an admin to confirm an action that destroys data. The admin must type the name of the action's target,
+// so that a stray click or key press cannot start the action.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Outcome } from '../../model/contract/common';

@@ -13,8 +13,9 @@ import { SecondStep } from './second_step';
 import { SsoButton } from './sso_button';
 import { useOwnLogins, type OwnLogins } from './with_logins';
 
-// An action that a login interrupted is repeated when its view opens again. If the view does not open within this time
-// after resume(), the action is dropped, because running it later would surprise the user.
+// Single sign-on reloads the page, which interrupts the action that needed the login. After the reload,
+// resume() holds that action until the action's view opens again and repeats it. If the view does not open
+// within this time, the action is dropped, because running it later would surprise the user.
 const kResumeWindow_ms = 30_000;
 
 interface Question {

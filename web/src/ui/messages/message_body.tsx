@@ -27,8 +27,9 @@ export function MessageBody({
   useLayoutEffect(() => {
     if (isOpen === undefined) return;
     if (!isOpen) button.current?.scrollIntoView({ block: 'nearest' });
-    // Make the message list record its scroll position. Otherwise it would stay pinned to its end, and scroll
-    // past the text that was just expanded.
+    // A message list that is scrolled to its end stays at the end when its content grows, and so would scroll
+    // past the text that was just expanded. This event makes the list measure its scroll position again, and
+    // find that it is no longer at the end.
     button.current?.closest('.log')?.dispatchEvent(new Event('scroll'));
   }, [isOpen]);
   return (

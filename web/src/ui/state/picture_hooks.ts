@@ -24,8 +24,8 @@ export function useIsNear(element: RefObject<Element>, isWatched = true): boolea
 }
 
 // Returns the picture's URL, undefined while it loads, or null if it cannot be loaded. If `source` changes,
-// the previous URL stays until the next is ready. A picture thus does not flicker when its message changes
-// from unconfirmed to committed.
+// the previous URL stays until the next is ready. This prevents a flicker when a message is committed,
+// because `source` then changes from a file in the outbox to the same file in the cluster.
 export function usePicture(source: PictureSource, isWanted: boolean): string | null | undefined {
   const { files } = useTeam();
   const [url, setUrl] = useState<string | null>();

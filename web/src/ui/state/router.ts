@@ -91,8 +91,9 @@ export class Router {
     const route = parseRoute(location.hash);
     const accountLink = parseAccountLink(location.hash);
     batch(() => {
-      // An invitation or reset link leaves the main pane as it is. If the visitor followed a link to a room
-      // earlier, that room therefore still opens after the registration.
+      // An invitation or reset link leaves the main pane as it is. For example, a person without an account
+      // may first open a link to a room, and then an invitation link. The room then still opens once that
+      // person has registered.
       if (!accountLink) this.show({ ...route, peer: peerOf(route) });
       this.clusterShown.value = route.cluster;
       this.accountLink.value = accountLink;
