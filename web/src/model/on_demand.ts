@@ -1,6 +1,6 @@
 // Stand-ins for the admin's calls, the user search and the cluster status. The real implementations are in
-// rarely_used.ts, which the browser downloads only when one of them is first used. Each stand-in is available
-// at once, and forwards its calls to the real implementation when that download has finished.
+// rarely_used.ts, which the browser downloads separately, so that it does not enlarge the first view. Each
+// stand-in is available at once, and forwards its calls to the real implementation once that file has loaded.
 import { computed, signal } from '@preact/signals';
 
 import type { Admin, PeopleSearch } from './contract/accounts';

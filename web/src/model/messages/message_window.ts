@@ -1,10 +1,10 @@
 // The loaded messages of one conversation, and the range of them that is shown. A MessageWindow is immutable:
 // each change returns a new window.
 //
-// `all` is sorted by id, and no message is missing between its first and its last. It ends with the
-// conversation's newest message, except in an excerpt (see excerpt.ts). The range [first, last) is shown, and
-// holds at most kMaxShownMessages. A range that includes the newest message advances to include each new
-// message. Any other range keeps showing the same messages.
+// The array `all` holds consecutive messages of the conversation, sorted by id. It ends with the
+// conversation's newest message, except in an excerpt (see excerpt.ts). `first` and `last` are indexes into
+// `all`. The range [first, last) is shown, and holds at most kMaxShownMessages. A range that includes the
+// newest message advances to include each new message. Any other range keeps showing the same messages.
 import type { Message } from '../../gen/parley/v1/api_pb';
 import { newerCopy, threadIdOf, withQuoteUpdated, withReplyCounted } from '../common/message_versions';
 import { kMaxShownMessages } from '../contract/messages';

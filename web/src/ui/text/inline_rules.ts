@@ -30,9 +30,9 @@ const kOpeners: Readonly<Record<string, RegExp>> = {
   _: sticky(String.raw`${kBeforeWord}_(?!._)(?:\*{1,2}|~~)?\p{L}`),
   '~': sticky(
     String.raw`${kBeforeWord}~~[*_]{0,3}${kWordStart}`,
-    // In Chinese, Japanese, Korean and Thai (kUnspaced), strikethrough requires more text after the closing
-    // tildes. Writers of those languages put tildes at the end of a phrase to soften its tone, and do not
-    // mean strikethrough.
+    // Directly after a Chinese, Japanese, Korean or Thai character (kUnspaced), tildes start a strikethrough
+    // only if another such character follows the closing tildes. Writers of those languages put tildes at the
+    // end of a phrase to soften its tone, and do not mean strikethrough.
     String.raw`(?<=${kUnspaced})~~[^~]+~~${kUnspaced}`,
   ),
 };
