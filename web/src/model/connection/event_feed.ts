@@ -372,9 +372,10 @@ export class EventFeed implements WatchHandler {
   }
 
   #onForwardedEvent(from: bigint, response: WatchResponse): void {
-    // Ignore events until this tab has loaded its lists, such as the list of rooms. If the loaded lists turn
-    // out to lack this event, the next forwarded response has a `from` that is greater than `#position`. The
-    // code below then reloads the lists.
+    // Ignore events until this tab has loaded its lists, such as the list of rooms. From then on, `#position`
+    // is the position up to which the lists are current. Each forwarded response covers the positions after
+    // `from`. If the loaded lists lack an ignored event, the next response therefore has a `from` that is
+    // greater than `#position`. The code below detects that gap, and reloads the lists.
     if (this.#position === undefined) return;
     // Normally the leader tab's watch detects a restore from a backup, and the leader tab posts 'resync' to
     // make the other tabs reload. But this tab may have been suspended during the restore, and the current

@@ -39,8 +39,8 @@ const kMaxAttemptTimeout_ms = 10_000;
 //
 // A request id contains a timestamp. If that timestamp is too far in the future, a node refuses the id and
 // reports its own clock. The id becomes valid once the node's clock has caught up enough. If that happens
-// within this period, an attempt that is already in flight with the id could still succeed. The outbox then
-// retries with the same id, because a new id could duplicate the message.
+// within kInFlightWindow_ms, an attempt that is already in flight with the id could still succeed. The outbox
+// then retries with the same id, because a new id could duplicate the message.
 const kInFlightWindow_ms = 3 * kMaxAttemptTimeout_ms;
 const kFirstPause_ms = 100;
 const kMaxPause_ms = 2_000;
@@ -169,9 +169,9 @@ export class Outbox {
 
   async discard(key: string): Promise<void> {
     const { before, after } = (await this.#change(key, (entry) => applyStep('discard', entry))) ?? {};
-    // Delete the uploaded files only if the entry has really left the outbox. Also keep the files if
-    // `canRetry` is false. That value can mean that the outcome of the send is unknown, so the message may
-    // have been sent after all.
+    // Keep the uploaded files if the entry is still in the outbox. Also keep them if `canRetry` is false.
+    // That value can mean that the outcome of the send is unknown, so the message may have been sent after
+    // all.
     if (after || before?.canRetry === false) return;
     for (const { id } of before?.files ?? [])
       if (id !== undefined) deleteUnsentFile(this.#context.caller, id);

@@ -1,6 +1,7 @@
-// Reports that a part of the web app could not be downloaded. The notice offers to reload the page. A tab
-// that was opened before an upgrade requests the parts of the old release, which the nodes no longer have.
-// Only a reload helps then, because it starts the new release.
+// Shows a notice if a part of the web app could not be downloaded. The notice offers to reload the page,
+// because an upgrade can cause this failure. A tab that was opened before the upgrade requests the parts of
+// the old release, which the nodes no longer have. Only a reload helps then, because it starts the new
+// release.
 import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import './load_failure.css';

@@ -1,6 +1,7 @@
 // The quick switcher (Ctrl-K), in which the user types a name to open a conversation. It lists the matches in
-// this order: the user's own conversations (most recent first), people to start a direct conversation with,
-// and rooms that the user could join.
+// this order: the user's own conversations, people to start a direct conversation with, and rooms that the
+// user could join. Among the user's own conversations, those whose names start with the typed text come
+// first. Otherwise the most recent conversation comes first.
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import type { ConversationRow } from '../../model/contract/app';
 import type { Person } from '../../model/contract/common';
