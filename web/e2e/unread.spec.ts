@@ -95,8 +95,8 @@ test('a link marks nothing as read, and messages that were read just before leav
   await chat.send('seen');
   await expect.poll(stored).toEqual([0, 0]);
 
-  // Ann sees the next message only when her tab gets the focus again. The app then waits a few seconds before
-  // it sends her new read position, so the server cannot show at once that she has seen the message. Check
+  // Ann sees the next message only when her tab gets the focus again. The app leaves a few seconds between
+  // two writes of her read position, so the server may not show at once that she has seen the message. Check
   // the unread count in the tab's title instead, which changes immediately.
   await chat.page.evaluate(() => (document.hasFocus = () => false));
   await ben.post(roomId, `@${ann.name} two`);

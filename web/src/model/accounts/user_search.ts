@@ -31,8 +31,8 @@ function globQueriesFor(typed: string): GlobQuery[] {
     return [{ pattern: typed.trim().toLowerCase(), pageSize: kResultsPerPage, matches: () => true }];
   const [first = '', ...others] = spellingsOf(typed);
   if (first === '') return [{ pattern: '*', pageSize: kResultsPerPage, matches: () => true }];
-  // `first` is the typed text without punctuation. Apart from punctuation, account names contain only a to z
-  // and 0 to 9. So if `first` contains any other character, no name can match.
+  // `first` is the typed text in lowercase, without accents or punctuation. Apart from punctuation, account
+  // names contain only a to z and 0 to 9. So if `first` contains any other character, no name can match.
   if (!/^[a-z0-9]+$/u.test(first)) return [];
   const inOrder = (letters: string): string => `${Array.from(letters.slice(0, kMaxLetters)).join('*')}*`;
   // Whether the first query returns this name, so that the second query can skip it. Two things must hold:
