@@ -25,7 +25,8 @@ export const withThread = (sent: Message, threadId: bigint, threadOnly: boolean)
 
 // Returns the message's details if they came from a node. Returns undefined if they are only the placeholder
 // that `withThread` creates. A placeholder is recognized by having a `threadId` but no `replyTo`. In
-// contrast, a node sets `replyTo` on every reply in a thread, unless the reply was retracted.
+// contrast, a node sets `replyTo` on every reply in a thread, unless the reply was retracted. This function
+// therefore cannot tell a retracted reply's details from a placeholder, and returns undefined for them too.
 export const fullDetailsOf = ({ details }: Message): MessageDetails | undefined =>
   details?.threadId && !details.replyTo ? undefined : details;
 

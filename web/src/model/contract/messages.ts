@@ -196,11 +196,11 @@ export interface Timeline {
   // `replyTarget` and `editing` are saved per conversation or thread, and survive reloads.
   readonly replyTarget: Signal<QuotedMessage | null>;
   readonly editing: Signal<EditInProgress | null>;
-  // Saves the scroll position at which the conversation next opens in this tab. If the view is at the bottom, pass
-  // undefined to clear the position. While reading is paused and messages are unread, this method clears the
-  // position whatever `anchor` is. If the position were saved, the conversation would reopen there without
-  // the pause, and the unread messages above the position would be marked as read. The method is cheap, and
-  // may be called after `close`.
+  // Saves the scroll position at which the conversation next opens in this tab. If the view is at the bottom,
+  // pass undefined to clear the position. While reading is paused and messages are unread, this method clears
+  // the position whatever `anchor` is. Otherwise the conversation would reopen at that position with reading
+  // no longer paused, and the unread messages above the position would be marked as read. The method is
+  // cheap, and may be called after `close`.
   saveScrollAnchor(anchor: ScrollAnchor | undefined): void;
   readonly typing: ReadonlySignal<readonly bigint[]>; // The ids of the other accounts that are typing here.
   reportTyping(): void; // Call it at every keystroke. The model throttles the reports.

@@ -48,9 +48,9 @@ export class ReadMarks {
     if (this.#seen.size > 0) this.#scheduleSend(kBatchDelay_ms);
   }
 
-  // Marks many ids as read. Each call of the function `more` returns some of the ids, or undefined when none
-  // are left. The loop continues even if the user closes the conversation. A failed call is retried, unless
-  // it was refused.
+  // Marks many ids as read. The function `more` fetches the next ids from the cluster, and returns undefined
+  // when none are left. A failed fetch is retried, unless the cluster refused it. The loop continues even if
+  // the user closes the conversation, because this object belongs to the whole account.
   async addAll(more: () => Promise<readonly bigint[] | undefined>): Promise<void> {
     while (!this.#lifetime.signal.aborted) {
       try {

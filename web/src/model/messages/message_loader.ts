@@ -299,10 +299,11 @@ export class MessageLoader {
     return true;
   }
 
-  // Whether using the response from `source` could undo a change that the timeline already shows. The guard
-  // must know whether the response is "complete", which means that the buffered events can bring it up to
-  // date. The timeline can apply any event to its messages without another request. So a response is complete
-  // whenever the feed still has all events after the response's position.
+  // Whether using the response from `source` could undo a change that the timeline already shows. To decide
+  // that, StaleResponseGuard must know whether the response is "complete". A response is complete if the
+  // recent events that the EventFeed buffers can bring it up to date. The timeline can apply any event to its
+  // messages without another request. So a response is complete whenever the EventFeed still has all events
+  // after the response's position.
   #isRollback(source: ResponseSource): boolean {
     return this.#guard.isRollback({ ...source, isComplete: this.#context.feed.hasAllSince(source.position) });
   }

@@ -51,8 +51,8 @@ export class ShownMessages {
     if (message.senderId === this.#account) return false;
     if (message.roomId !== 0n) return message.id > (this.#timeline?.readUpTo() ?? kMaxPosition);
     // In a direct conversation, an open thread never shows its first message as unread. Only the
-    // conversation's own timeline marks that message as read, so reading the thread would leave the message
-    // unread.
+    // conversation's own timeline can mark that message as read. If the thread showed the message as unread,
+    // the user could not clear that mark by reading the thread.
     return message.recipientId === this.#account && !message.read && message.id !== this.#timeline?.threadId;
   }
 

@@ -1,6 +1,6 @@
 // Sends a typing notice when the user types, and tracks who else is typing. Typing notices are best effort:
-// they are not in the log, and are never retried. An indicator expires by itself unless another notice renews
-// it.
+// they are not in the log, and are never retried. Another account stops being shown as typing if no further
+// notice from that account arrives within kShown_ms.
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';

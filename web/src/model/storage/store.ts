@@ -198,8 +198,8 @@ class DatabaseStore {
 
 // Saves entries in the database where possible, and otherwise in memory: the database may be unavailable or
 // full, and a private window of WebKit stores no Blobs. Once an entry is in the database, it never moves to
-// memory. The failing database could keep its copy of the entry, and another tab could then send that copy
-// too.
+// memory, even if the database fails later. If the entry did move, the database could keep its copy, and
+// another tab could then send that copy too.
 class FallbackStore implements Store {
   readonly isShared = true;
   readonly isFailing = computed(() => this.#listFailed.value || this.#entryFailed.value);

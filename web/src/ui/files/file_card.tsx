@@ -24,8 +24,9 @@ const withDownload = (address: string, isDownload: boolean): string =>
   isDownload ? `${address}&download` : address;
 
 // Returns the attributes for the links that open and download a file.
-// - The link's address contains a download ticket, which must be fetched from a node. It is fetched before the click,
-//   because WebKit allows a new tab to open only while the click is being handled.
+// - The link's address contains a download ticket, which must be fetched from a node. The ticket is fetched
+//   before the click. WebKit allows a new tab to open only while the click is being handled, and a ticket
+//   that was requested at the click would arrive after that.
 // - A file always opens in a new tab. If it opened in the web app's own tab and the node had just failed, an
 //   error page would replace the chat.
 function useFileLinks(file: ShownFile, isNear: boolean) {

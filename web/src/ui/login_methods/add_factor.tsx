@@ -17,9 +17,9 @@ export function useAddFactor({ logins, methods }: OwnLogins, closed: () => void)
   const { guard, loginDialog } = useRecentLogin();
   const [begun, setBegun] = useState<{ enrollment: Enrollment; kind: FactorKind | undefined }>();
   const interrupted = (kind?: FactorKind) => ({ name: 'add_factor', argument: kind ?? '' }) as const;
-  // Opens the setup after the user had to log in again, because adding a factor needs a recent login. If the
-  // chat requires a second factor and the account had none, the user may have added one during that login.
-  // The setup is then skipped.
+  // Adding a factor needs a recent login, so the user may have to log in again first. This function opens the
+  // setup after such a login. It skips the setup if the account got its first factor during that login, which
+  // can happen in a chat that requires a second factor.
   const openAfterLogin = async (enrollment: Enrollment, kind?: FactorKind): Promise<void> => {
     const now = await logins.methods();
     if (methods.factors.length === 0 && now.ok && now.value.factors.length > 0) closed();
