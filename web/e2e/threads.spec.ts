@@ -108,6 +108,28 @@ test('a thread is started, followed and summarized, and messages are linked, sav
   });
 });
 
+test('a reply that is deleted for everyone is shown as deleted in an open thread, and after a reload', async ({
+  open,
+  person,
+}) => {
+  const [ann, ben] = await Promise.all([person('ann'), person('ben')]);
+  const name = freshName('plans');
+  const roomId = await ben.makeRoom(name, [ann]);
+  const question = await ben.post(roomId, 'When do we ship?');
+  const reply = await ben.replyInThread(roomId, question, 'Never', true);
+  const chat = await open({ as: ann, reducedMotion: 'reduce' });
+  await chat.room(name).click();
+  await button(chat.log(), /1 reply/).click();
+  await chat.expectThreadBodies(['When do we ship?', 'Never']);
+
+  await ben.retract(reply);
+  await chat.expectThreadBodies(['When do we ship?', '(message deleted)']);
+  await chat.expectBodies(['When do we ship?', '(message deleted)']);
+
+  await chat.page.reload();
+  await expect(chat.thread.locator('.message-retracted')).toHaveCount(1);
+});
+
 test('on a phone a long press reacts and opens a thread, and a swipe in either direction replies', async ({
   open,
   person,

@@ -95,7 +95,7 @@ export class FakeTeam {
     this.changed(this.account(name), api.PersonalChangeKind.LATE_ACTIVITY);
   }
 
-  // An empty `body` retracts the message.
+  // An empty `body` retracts the message, which also removes its quote.
   edit(id: bigint, body: string): void {
     const message = this.find(id)!;
     const version = this.host.position() + 1n;
@@ -105,6 +105,7 @@ export class FakeTeam {
       retracted: body === '',
       editedAt: timestampFromMs(Date.now()),
     });
+    if (body === '') delete message.details!.replyTo;
     this.mention(message, version);
     const change = body === '' ? api.MessageChange.RETRACTED : api.MessageChange.EDITED;
     const value = { message: clone(api.MessageSchema, message), change, actor: message.sender };

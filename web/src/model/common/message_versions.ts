@@ -24,11 +24,10 @@ export const withThread = (sent: Message, threadId: bigint, threadOnly: boolean)
 });
 
 // Returns the message's details if they came from a node. Returns undefined if they are only the placeholder
-// that `withThread` creates. A placeholder is recognized by having a `threadId` but no `replyTo`. In
-// contrast, a node sets `replyTo` on every reply in a thread, unless the reply was retracted. This function
-// therefore cannot tell a retracted reply's details from a placeholder, and returns undefined for them too.
+// that `withThread` creates. A placeholder has a `threadId`, but neither `replyTo` nor `retracted`. A node
+// sets one of those two fields on every reply in a thread.
 export const fullDetailsOf = ({ details }: Message): MessageDetails | undefined =>
-  details?.threadId && !details.replyTo ? undefined : details;
+  details?.threadId && !details.replyTo && !details.retracted ? undefined : details;
 
 // A copy without full details comes from the response to a send. It gets the version -1, so that every copy
 // with details counts as newer.
