@@ -14,7 +14,8 @@ done
 shift
 touch "$output.started"
 
-# -M only lists the included files, in Make's syntax. Their paths are made relative to be the same in every clone.
+# With -M, the compiler only lists the included files, in Make's syntax. realpath makes their paths relative, so that
+# the paths are the same in every clone.
 "$@" -M -MF "$output.includes" -Wno-unused-command-line-argument
 root=${BASH_SOURCE[0]%/cmake/compile_header.sh}
 sed -e '1s/^[^:]*://' -e 's/\\$//' "$output.includes" |
@@ -28,5 +29,6 @@ export CCACHE_EXTRAFILES=$output.checksums CCACHE_SLOPPINESS=pch_defines,time_ma
 export CCACHE_IGNOREOPTIONS='-Xclang=-isysroot*' # This option's folder differs between clones.
 "${launcher[@]}" "$@"
 
-# The output gets the time at which this script started, so that Ninja rebuilds it if a header was saved meanwhile.
+# Set the output's modification time to the time at which this script started. A header that was saved while the script
+# ran is then newer than the output, so Ninja rebuilds the output.
 touch -r "$output.started" "$output"

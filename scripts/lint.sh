@@ -85,7 +85,8 @@ lint_clang_tidy() {
   units=$({ if [[ -n $base ]]; then changed_cxx_files "$base"; else cxx_files; fi; } | translation_units)
   [[ -n $units ]] || { echo 'clang-tidy: nothing changed'; return 0; }
   python3 -B tests/lint/clang_tidy_cache_test.py --quiet || return 1
-  # clang-tidy needs a compile command for each file, and only the debug preset is not a unity build.
+  # Use the debug preset, because clang-tidy needs a compile command for each file. The other presets are unity builds,
+  # which compile many files with one command.
   build_targets debug parley_generated_headers >/dev/null ||
     { echo 'clang-tidy: the generated headers could not be built'; return 1; }
   echo "clang-tidy: $(wc -l <<<"$units") files${base:+ changed since ${base:0:10}}"

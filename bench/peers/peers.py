@@ -75,7 +75,8 @@ class Load:
     title: str
     clients: int
     spread: bool  # Whether the clients are spread over all nodes, or all use the leader.
-    writes_per_call: int = 1  # Only Parley batches writes. The other systems get this many times more clients instead.
+    # Only Parley takes several writes in one call. For the other systems, `clients` is multiplied by this number.
+    writes_per_call: int = 1
     reads_beside: str = ""  # For a load of reads, the name of the load of writes that it is compared with.
     grpc_client: str = "lean"
 

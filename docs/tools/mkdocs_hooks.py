@@ -67,7 +67,7 @@ def on_files(files: Files, config: Any) -> Files:
             add_file(site, site_path(target), target, config)
             if target.suffix == ".md":
                 unread.append(target)
-    # Debian 12's copy of the theme has jQuery under another name than the one that its pages load.
+    # The theme's pages load jQuery under this file name, but Debian 12's copy of the theme has it under another name.
     if "js/jquery-3.6.0.min.js" not in site:
         add_file(site, "js/jquery-3.6.0.min.js", Path("/usr/share/javascript/jquery/jquery.min.js"), config)
     return site

@@ -82,7 +82,8 @@ class ExampleBots(IntegrationTest):
         pings += self.ping(5)
         wait_until(lambda: all(bot.position() >= pings[-1] for bot in bots), "the bots continue at another node")
 
-        # An older position makes a bot handle the same pings again, as it would after a crash just before saving.
+        # Restore each bot's first saved position, so that the bot handles the same pings again. The same would happen
+        # if a bot crashed just before saving its position.
         for bot, position in zip(bots, first_positions):
             bot.kill()
             bot.position_file.write_text(position)

@@ -133,7 +133,8 @@ class OneNode(ProgramTest):
         importer = self.enterContext(subprocess.Popen([BUILD / "parley", "import", export, "--data", self.node.data_folder(1)],
                                                       stdout=subprocess.DEVNULL, stderr=terminal))
         self.addCleanup(importer.kill)
-        # The status line is drawn only once a second, so freeze the node before the import can finish.
+        # The importer draws its status line only once a second, so a fast import could finish without showing any
+        # progress. Freeze the node in the middle of the import to prevent that.
         wait_until(lambda: self.node.metric(1, "parley_applied_index") > 5_000, "some messages are imported")
         self.node.running[1].send_signal(signal.SIGSTOP)
         self.addCleanup(self.node.running[1].send_signal, signal.SIGCONT)

@@ -19,7 +19,8 @@ import checks  # noqa: E402
 FOLDERS = ("src", "tests", "bench", "web/src", "web/lab", "docs")
 TEXT_SUFFIXES = (".h", ".cc", ".py", ".ts", ".tsx", ".css", ".md")
 
-# These files must keep released names, or must list the retired terms. proto/ is not checked for the same reason.
+# These files must keep released names, or must list the retired terms. proto/ must also keep released names, so it is
+# not in FOLDERS.
 EXEMPT_FILES = (
     "src/raft/deprecated*.h",
     "src/raft/stewardship.h",  # An include path of the released library.

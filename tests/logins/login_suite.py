@@ -126,7 +126,7 @@ class SecondFactors(LoginTest):
         responses = [self.call(add, **request) for request in requests]
         self.call("AccountService/LogOut", bob)
 
-        # After this skip, the codes, the enrollments and the recent logins have all expired.
+        # Advance the clock until the TOTP codes, the enrollments and the recent logins have all expired.
         clock.advance(self.nodes, hours=65 / 3600)
         self.assertEqual([self.call(add, **request) for request in requests], responses)
         self.assert_refused("(?i)log in again", add, **never_sent)
@@ -163,7 +163,8 @@ class SecondFactors(LoginTest):
         self.assertIn("ended", self.cli("second-factor", "list", code=1))
         self.assertRegex(self.cli("admin", "audit", "--admins", "--data", "n1"), r"\(operator\) +reset second factors: bob")
 
-        # A command fails if it cannot print the recovery codes, because they are shown only once.
+        # Recovery codes are shown only once, so they are lost if the CLI cannot print them. The CLI must then fail and
+        # tell the user.
         self.cli("register", "cyd")
         with open("/dev/full", "w") as full:
             process, secret = self.start_cli("second-factor", "add", stdout=full, until=r"use key (\w+)\n")

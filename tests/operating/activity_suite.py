@@ -15,7 +15,7 @@ class Activity(ProgramTest):
         workload = ActivityWorkload(self.cluster(3), users=12, rooms=4, seed=1)
         asyncio.run(workload.run(seconds=3, kill_every_s=1, pause_s=0.05))
         workload.check()
-        # Prove that the check notices a write that took effect but is missing from the workload's journal.
+        # Prove that `workload.check` can fail: send a message that is not recorded in the workload's journal.
         room, (owner, *_) = next(iter(workload.members.items()))
         write(workload.cluster, "MessageService/SendMessage", owner.token, roomId=room, body="@all")
         self.assertRaisesRegex(AssertionError, "has other items", workload.check)

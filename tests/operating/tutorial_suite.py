@@ -92,7 +92,8 @@ class PageTest(ProgramTest):
         return shell
 
     def run_step(self, shell: Shell, step: Step) -> None:
-        # These commands are safe to repeat. They are retried, because a busy machine may cause an election.
+        # On a busy machine, an unexpected election can change the output of the two commands below. They are safe to
+        # repeat, so retry them until their output is as documented.
         if step.command.endswith("cluster status") or "cluster transfer" in step.command:
             wait_until(lambda: is_as_documented(step, shell.run(step.command)), f"{step.command} prints:\n{step.output}")
             return

@@ -1,4 +1,4 @@
-// Follows one writer through the composer: code, tables, emoji, room links, and mentions that reach nobody.
+// Tests of the composer: code, tables, emoji, room links, and mentions that reach nobody.
 import { setTimeout as delay } from 'node:timers/promises';
 import { fromBinary } from '@bufbuild/protobuf';
 

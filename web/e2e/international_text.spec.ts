@@ -1,9 +1,11 @@
-// Tests that text in any script, or pasted from any program, is laid out correctly and overlaps nothing.
+// These tests check that text is laid out correctly and overlaps nothing. The text may be in any writing
+// system, or pasted from any program.
 import { devices } from '@playwright/test';
 
 import { expect, test, type ChatPage } from './support/test';
 
-// Returns the largest overlap between a message's text and its time and delivery icon.
+// Returns the largest overlap between a message's text and the `.meta` element, which holds the message's
+// time and delivery icon.
 const overlap_px = (chat: ChatPage, index: number): Promise<number> =>
   chat.messages.nth(index).evaluate((message) => {
     const range = document.createRange();

@@ -1,4 +1,5 @@
-// Tests that messages written while sending is impossible survive a reload, and arrive once and in order.
+// Tests of messages that the user writes while the app cannot send. These messages must survive a reload, and
+// arrive once and in order.
 import type { Api } from './support/api';
 import { expect, test, type ChatPage } from './support/test';
 

@@ -55,7 +55,8 @@ test('an action continues after the user has entered the password again, and all
   await expectAccessible(second.page.getByLabel('Password', { exact: true }));
   await fill(second.page, 'Password', kPassword);
   await press(second.page, 'Confirm');
-  // The chosen session has ended, and the new session has replaced the browser's old one.
+  // The chosen session has ended. Entering the password has opened a new session, which has replaced this
+  // browser's old session.
   await expect(settings.getByRole('listitem')).toHaveCount(2);
   await admin.send(ann.name, 'Still there?');
   await first.expectBodies(['Still there?']);

@@ -356,7 +356,8 @@ test('a tab that slept through a restore follows the new cluster through the lea
   sleeper.suspend();
   await until(() => cluster.streamCount === 0);
   cluster.restoreTo(backup);
-  // The new leader tab starts in the new cluster, so it never gets a resync that it could forward.
+  // The tab that opens next becomes the leader tab. It has only ever seen the restored cluster, so its watch
+  // never gets a resync that the tab could forward to `sleeper`.
   await openTab().isLive();
   sleeper.wake();
   cluster.sendFrom('bob', 'alice', 'new');
@@ -456,7 +457,8 @@ test('the cluster view switches to another node when its node dies', async () =>
   stop();
 });
 
-// Kills the up-to-date node and removes the majority, so that reads go to the lagging node.
+// Kills the up-to-date node, so that reads go to the lagging node. Also makes all nodes unwritable, as in a
+// cluster that has lost its quorum.
 const failOverToLaggingNode = (): void => {
   cluster.change(() => {
     for (const node of cluster.nodes) node.writable = false;

@@ -24,7 +24,8 @@ async function refreshAsOf(position: bigint | undefined): Promise<void> {
   await timeline.refresh();
 }
 
-// Forces a resync, which makes the tab discard its buffered events. The node then lags.
+// Forces a resync, which makes the tab discard its buffered events. Afterwards the node lags: it answers
+// reads with its state as of message 990.
 async function resync(): Promise<void> {
   const node = cluster.node(0);
   cluster.change(() => (node.state = 'down'));

@@ -36,7 +36,8 @@ beforeEach(async () => {
   tabs = [browser.openTab()];
   await tabs[0]!.signIn('alice');
   timeline = await tabs[0]!.open('bob');
-  // The app does not wait for its database, and a test cannot close a connection that is still opening.
+  // Wait until the database is open, because a test cannot close a connection that is still opening. The app
+  // itself starts without waiting for its database.
   await until(() => connections.length > 0, 'the database is open', 20_000);
 });
 afterEach(() => {

@@ -20,7 +20,7 @@ def terms(cluster: Cluster) -> list[int]:
 
 
 def main(seconds: int = 600, clients: int = 64) -> int:
-    # The folder is in the build tree because /tmp may be in memory, where no sync ever stalls.
+    # The test needs a real disk, on which a sync can stall. /tmp may be in memory, so use the build tree.
     with tempfile.TemporaryDirectory(dir=BUILD) as folder, Cluster(BUILD, Path(folder), 3) as cluster:
         cluster.start()
         wait_until(cluster.leader, "all nodes follow one leader")

@@ -37,7 +37,8 @@ class Scan(ProgramTest):
         self.assertEqual(self.findings(cluster, "public"), set())
 
     def test_cluster_certificate_lacks_only_revocation(self) -> None:
-        # Every node can issue its own certificate, so a revocation list would have no effect (docs/security.md).
+        # A revocation list would have no effect, because every node holds the CA's key and could issue itself a new
+        # certificate (docs/security.md).
         self.assertEqual(self.findings(self.cluster(1, tls=True), "tls"), {"cert_revocation"})
 
 

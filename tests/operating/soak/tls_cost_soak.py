@@ -30,7 +30,8 @@ class TlsCostSoak(ProgramTest):
         authority = ["--authority", cluster.folder / "tls/authority.crt"] if tls else []
         output = self.parley("--json", "--servers", servers, *authority, "--timeout", 60,
                              "bench", "send", "--seconds", OPTIONS.seconds, "--warmup", 1)
-        # The nodes are now deleting the benchmark's messages, which would slow down the next measurement.
+        # The benchmark ends by deleting its accounts, and the nodes are now deleting those accounts' messages. Kill the
+        # nodes, so that this work does not slow down the next measurement.
         for node in cluster.ids:
             cluster.kill_node(node)
         report = json.loads(output.splitlines()[-1])

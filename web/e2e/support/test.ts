@@ -80,7 +80,8 @@ export const test = base.extend<TestFixtures, WorkerFixtures>({
       const { node = 1, host, as, in: own = browser, ...contextOptions } = options;
       const context = await own.newContext(contextOptions);
       consoles.watch(context);
-      // No test may contact a browser vendor's push service. push_service.ts replaces this function with a working one.
+      // Make `subscribe` fail, because no test may contact a browser vendor's push service. push_service.ts
+      // replaces `subscribe` with a version that works with the tests' own push service.
       await context.addInitScript(() => {
         if ('PushManager' in window)
           PushManager.prototype.subscribe = () => Promise.reject(new DOMException('', 'AbortError'));
@@ -94,7 +95,8 @@ export const test = base.extend<TestFixtures, WorkerFixtures>({
       }
       return chat;
     });
-    // Close the pages before the cluster is healed or stopped, so that the resulting errors are not reported.
+    // Close the pages before the cluster is healed or stopped. Otherwise the pages would log errors at that
+    // point, and those errors would be reported.
     for (const chat of opened) await chat.page.context().close();
   },
 });

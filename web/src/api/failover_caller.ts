@@ -84,7 +84,8 @@ export class FailoverCaller {
   // started. The callback therefore receives the rejected token, and can check whether that token is still in
   // use.
   onSessionEnd: (token: string | undefined) => void = () => undefined;
-  // Whether the browser reports a network connection. Nodes on this machine are reachable even without one.
+  // Whether the browser reports a network connection. A call tries the nodes even if this returns false,
+  // because nodes on this machine are reachable without a network.
   isOnline: () => boolean = () => true;
   // Called when a node did not respond or is shutting down.
   onNodeFailed: (node: string) => void = () => undefined;

@@ -28,7 +28,7 @@ export interface TypingNotice {
 }
 
 export interface WatchHandler {
-  // Called when a stream has started at `node`. Its first heartbeat follows through onResponse.
+  // Called when a stream has started at `node`. onResponse then receives the stream's first heartbeat.
   onConnected(node: string): void;
   // Receives heartbeats, and each event once, in position order. `after` is the position reached before this
   // response.

@@ -409,7 +409,9 @@ export class AccountModel implements FeedHandler {
     if (accountId === this.#context.account) this.#context.onOwnName(name);
     if (oldName === undefined) return;
     this.#discardCopies();
-    // The old name of a deleted account may already belong to another account, whose drafts must stay.
+    // The drafts of a direct conversation are stored under the recipient's name, so they normally move to the
+    // new name. Do not move them for a deleted account. Its old name may already have a new owner, and the
+    // drafts under that name are then meant for the new owner.
     if (gone) return;
     this.drafts.onRenamed(oldName, name);
     this.#files.onRenamed(oldName, name);

@@ -38,7 +38,8 @@ export interface AppHelpers {
   readonly plainText: PlainText;
   // Downloads the rarely used part of the model. Returns undefined if the download fails.
   readonly loadRarelyUsed: () => Promise<RarelyUsed | undefined>;
-  // Returns the timeline classes, or undefined until they have been downloaded with the views that open timelines.
+  // Returns the timeline classes, or undefined if they have not been downloaded yet. They are in the same
+  // download as the views that show a conversation.
   readonly timelines: () => Timelines | undefined;
 }
 
@@ -206,7 +207,8 @@ class ParleyApp implements RunningApp {
         untracked(() => {
           const previous = this.#account.peek();
           previous?.close();
-          // Delete the cache, because a logged-out browser receives no events about erased content.
+          // Delete the previous account's cache. A logged-out browser receives no events, so content that is
+          // erased later would otherwise stay in the cache.
           if (previous) store.clearCache(previous.team.me.toString()).catch(ignoreDatabaseError);
           this.#account.value = id === undefined ? undefined : this.#signIn(store, id);
         });

@@ -54,7 +54,7 @@ test('Enter opens the manual selection, else an exact match, else the first choi
     selectedIndex(choices, 'bo', null, true),
     selectedIndex([], 'bo', null, true),
   ]).toEqual([-1, 0, -1]);
-  // An item that the user has selected stays selected when a new item in front of it changes its index.
+  // The item that the user has selected stays selected, even if an inserted item moves it to another index.
   expect(selectedIndex([choice('carl'), ...choices], 'bo', 'bobbyfalse', true)).toBe(1);
 });
 

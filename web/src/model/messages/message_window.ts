@@ -77,7 +77,8 @@ export class MessageWindow {
     const { length } = this.all;
     const at = id === undefined ? length : countUpTo(this.all, id - 1n);
     const first = Math.max(0, Math.min(at - kShownBeforeTarget, length - kPageSize));
-    // If few messages follow, show them all, so that the range reaches the end and follows new messages.
+    // If only a few messages come after the target, show them all. The range then reaches the newest message,
+    // so it will also show the messages that arrive later.
     return this.#withRange(first, length - at <= kMaxShownToEnd ? length : at + kShownFromTarget);
   }
 

@@ -157,7 +157,7 @@ class DatabaseStore {
     return entries.sort((a, b) => a.sequence - b.sequence);
   }
 
-  // Reads and writes in one transaction, so that two tabs cannot overwrite each other's changes.
+  // Uses one transaction to read and write the entry, so that two tabs cannot overwrite each other's changes.
   update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change> {
     return this.#database.transact(['outbox', 'kept'], 'readwrite', (transaction) => {
       const store = transaction.objectStore('outbox');
@@ -206,7 +206,8 @@ class FallbackStore implements Store {
   readonly #listFailed = signal(false);
   readonly #entryFailed = signal(false);
   readonly #memory = new MemoryStore();
-  // The last list read for each account. It is shown while the database cannot be read.
+  // For each account, the outbox entries from the last successful read of the database. `list` returns these
+  // entries while the database cannot be read.
   readonly #lastListed = new Map<string, OutboxEntry[]>();
   readonly #saved: DatabaseStore;
 

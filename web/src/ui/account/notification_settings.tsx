@@ -56,7 +56,7 @@ function QuietHoursSetting() {
         setPending(next !== undefined);
         return preferences.setQuietHours(next).finally(() => setPending(undefined));
       },
-      // After saving, clear the edited value, unless the user has typed another time meanwhile.
+      // After saving, clear the edited value, unless the user has changed the quiet hours again meanwhile.
       () => setEdited((now) => (next && now !== next ? now : undefined)),
     );
   };

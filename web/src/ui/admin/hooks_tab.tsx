@@ -168,7 +168,8 @@ function HookRow(props: HookProps) {
 
 function HooksView({ admin }: AdminProps) {
   const [reloads, setReloads] = useState(0);
-  // The form starts closed, because it would push the existing hooks off the screen.
+  // The form for a new hook starts closed, because the open form would push the existing hooks off the
+  // screen.
   const [isCreating, setCreating] = useState(false);
   const newButton = useRef<HTMLButtonElement>(null);
   // The new secret is shown outside the list, so that it stays on screen even if the list fails to reload.

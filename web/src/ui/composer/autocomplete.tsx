@@ -71,7 +71,8 @@ export function useAutocomplete(
       else return false;
       return true;
     },
-    // Preventing the mousedown keeps the focus in the composer, and a phone's keyboard open.
+    // The list prevents the default action of mousedown, so that a click leaves the focus in the composer. A
+    // phone's keyboard therefore stays open.
     list: word && suggestions.length > 0 && (
       <div
         class="mention-list"

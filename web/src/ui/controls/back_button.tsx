@@ -1,4 +1,4 @@
-// In a narrow window, this button leaves a conversation and returns to the tab that the user came from.
+// In a narrow window, this button leaves a conversation and returns to the screen that the user came from.
 import type { Screen } from '../state/routes';
 import { useView } from '../state/view_state';
 import { BackIcon } from './icons';

@@ -2,7 +2,8 @@
 import { signal } from '@preact/signals';
 
 export interface OnDemand<T> {
-  // Undefined until the part has loaded. Reading it starts the download, and subscribes to the result.
+  // Undefined until the part has loaded. Reading `value` starts the download. A view that reads `value`
+  // renders again when the part has loaded.
   readonly value: T | undefined;
   readonly hasFailed: boolean; // Reactive. True once all attempts have failed, until a later one succeeds.
   peek(): T | undefined; // Starts no download.

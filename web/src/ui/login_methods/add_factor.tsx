@@ -92,7 +92,8 @@ function Prompt({ changed, ...own }: OwnLogins & { readonly changed: () => void 
   );
 }
 
-// Asks the user to add a second factor if the account needs one. Render it only in a chat that requires a factor.
+// Asks the user to add a second factor if the account needs one. Render this component only in a chat that
+// requires a second factor, because the component makes API calls to find out whether the account needs one.
 export function FactorPrompt() {
   const [version, setVersion] = useState(0);
   const own = useOwnLogins(version);

@@ -39,7 +39,8 @@ function Description({ of: { message, peer } }: { readonly of: ListedMessage }) 
   );
 }
 
-// Shows the plain URL until the message has loaded, and if the reader cannot see the message.
+// Shows the plain URL until the linked message has loaded. The plain URL stays if the user cannot see that
+// message.
 export function DescribedLink({ link, messageId }: { readonly link: Link; readonly messageId: bigint }) {
   const { messages } = useTeam();
   const element = useRef<HTMLAnchorElement>(null);

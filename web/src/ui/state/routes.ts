@@ -44,7 +44,8 @@ function parseId(part: string | undefined): bigint | undefined {
   return digits !== undefined && BigInt(digits) < 2n ** 64n ? BigInt(digits) : undefined;
 }
 
-// Ignores the parts that it cannot parse, so an unknown kind of route shows the start screen.
+// Ignores the parts of the fragment that it cannot parse. An unknown kind of route is therefore treated like
+// "#/", which shows the start screen.
 export function parseRoute(fragment: string): Route {
   const [kind, name, ...rest] = fragment.replace(/^#\/?/u, '').split('/');
   if (kind === 'message')

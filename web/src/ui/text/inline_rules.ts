@@ -44,7 +44,8 @@ const kClosers: Readonly<Record<string, RegExp>> = {
 const kEscapedEmphasis = /(?<=^|\s)\\([*_])(\p{L}[\p{L}\p{N} ]*)\\\1/uy;
 const kDestination = /\]\((?:https?:\/\/|mailto:)/iuy;
 
-// The mentions and links of the line that is being parsed, and the index of the next one.
+// The mentions and links of the line that is being parsed. `next` is the index in `found` of the next mention
+// or link that the parser will reach.
 interface LineReferences {
   readonly found: readonly (Reference | FoundLink)[];
   next: number;

@@ -17,7 +17,8 @@ export type BodySize =
 
 // `near` starts at 90% of the limit, which leaves the user room to finish a sentence.
 export function bodySize(text: string): BodySize {
-  // A UTF-16 code unit takes at most three bytes, so most texts can be accepted without encoding them.
+  // Each UTF-16 code unit of `text` takes at most three bytes in UTF-8. Most texts are so short that this
+  // bound is enough to accept them, without encoding them.
   if (text.length * 3 < kBodyLimitBytes * 0.9) return { kind: 'fits' };
   const { read } = encoder.encodeInto(text, new Uint8Array(kBodyLimitBytes));
   if (read < text.length) return { kind: 'over', overCharacters: Array.from(text.slice(read)).length };
