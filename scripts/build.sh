@@ -11,7 +11,8 @@ build_targets() (
   exec 9>"build/$preset/lock" && flock 9
   if [[ ! -f build/$preset/build.ninja || CMakePresets.json -nt build/$preset/configure.log ]]; then
     echo "configuring build/$preset"
-    # The time of configure.log is that of the last successful configuration, so a failed one is repeated.
+    # configure.log is replaced only if CMake succeeds. After a failure, the condition above therefore still holds, and
+    # the next build runs CMake again.
     cmake --preset "$preset" >"build/$preset/configure.new" 2>&1 || { cat "build/$preset/configure.new"; return 1; }
     mv "build/$preset/configure.new" "build/$preset/configure.log"
   fi

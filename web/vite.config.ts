@@ -168,7 +168,8 @@ export default defineConfig({
     // for older browsers than `target` requires.
     terserOptions: { ecma: 2020, safari10: false, compress: { passes: 3 } },
     assetsInlineLimit: 0,
-    // One style sheet keeps the order of the rules fixed, and no part can appear without its styles.
+    // Build a single style sheet. This keeps the order of the CSS rules fixed, and a view that is downloaded
+    // on demand cannot appear without its styles.
     cssCodeSplit: false,
     modulePreload: false,
     reportCompressedSize: false,

@@ -7,7 +7,8 @@ from importlib import import_module
 from pathlib import Path
 
 API = Path(__file__).resolve().parents[2] / "proto"
-# gRPC's own .proto files are compiled as top-level modules, because a Python package `grpc` already exists.
+# gRPC's own .proto files are compiled as top-level modules. With their usual paths, they would form a Python package
+# `grpc`, which would clash with the gRPC library's package of that name.
 GRPC = Path("/usr/share/grpc-proto/grpc")
 
 with tempfile.TemporaryDirectory() as _folder:

@@ -86,7 +86,8 @@ FORBIDDEN = {
 }
 
 GENERATED = r"parley/(internal/)?v1/.*\.pb\.h"
-# A header that begins with this text only forwards a released include path. Our own code must not include it.
+# If a header begins with this text, it exists only to keep an include path of an earlier release working. Our own code
+# must not include such a header.
 FORWARDING_HEADER = "// Deprecated:"
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
 

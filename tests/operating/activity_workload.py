@@ -30,7 +30,8 @@ def expected_summary(replies: list[Message]) -> ThreadSummary:
 class ActivityWorkload(RoomWorkload):
     def __init__(self, cluster: Cluster, users: int, rooms: int, seed: int) -> None:
         super().__init__(cluster, users, rooms, seed)
-        # The acknowledged writes: the position, the model's method, and that method's arguments after the position.
+        # The acknowledged writes. Each has its position, the model's method for that write, and the method's other
+        # arguments. (The position is the method's first argument.)
         self.journal: list[tuple[int, Callable[..., None], tuple[Any, ...]]] = []
         self.recent: dict[str, list[int]] = defaultdict(list)  # By room: the ids of its messages.
         self.thread_of: dict[int, int] = {}  # By message: the id of the thread that the message is in, or can start.

@@ -140,7 +140,8 @@ class Membership(ProgramTest):
         self.assertNotIn("data disk", machines.log_file(2).read_text())
 
     def test_removing_the_leader_through_another_node_reports_success(self) -> None:
-        # The old leader's connection closes at about the time of its response, so the test tries several times.
+        # A removed leader sends its response and closes its connection at about the same time, so the response may or
+        # may not arrive. The test removes four leaders in turn, to have several chances of hitting this race.
         cluster = self.cluster(5)
         cluster.start()
         data = ["--data", cluster.data_folder(1)]
@@ -221,7 +222,8 @@ class Membership(ProgramTest):
         machines.wait_until_ready(1)
 
     def test_single_server_that_lost_only_its_log_starts_over_only_with_a_flag(self) -> None:
-        # With flags alone, the server has no membership record, so only the remaining state shows the loss.
+        # This server has no settings file and no TLS folder, and therefore no membership record. Only the state that
+        # remains in the data folder shows that a log was lost.
         machines = self.machines(1, "flags")
         old_id = self.status(machines, 1)["clusterId"]
         machines.stop()
@@ -289,7 +291,8 @@ class Membership(ProgramTest):
         machines.launch(1)
         machines.wait_until_ready(1)
         self.assertEqual(inbox(machines, token), ["kept"])
-        # The node would also have the message if it had rejected the state and rebuilt it from the log.
+        # The message alone does not prove that the node kept the old state, because the node could have rejected that
+        # state and built a new one from the log. So check that the node logged no such rejection.
         self.assertNotIn("renaming it", machines.log_file(1).read_text())
 
     def test_doctor_and_log_point_to_recovery_if_the_only_voter_has_lost_its_data(self) -> None:

@@ -416,7 +416,8 @@ class Setup(ProgramTest):
 
         original_key = push_key(first)
         self.parley("cluster", "backup", "chat.backup")
-        # The first machine still has the CA with which the keys were encrypted. The other machine creates a new CA.
+        # The backup contains encrypted keys, such as the push key. The first machine still has the CA with which those
+        # keys were encrypted. The other machine creates a new CA.
         self.assertNotIn("could not decrypt", restore(first))
         self.assertEqual(push_key(first), original_key)
         self.assertRegex(restore(other), "warning: .* could not decrypt its keys .* created new ones.*--backup-key-file FILE")

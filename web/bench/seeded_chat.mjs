@@ -67,7 +67,8 @@ export async function call(origin, method, body, token) {
   return response.json();
 }
 
-// Sends `count` numbered messages. The newest `mixed` of them come in runs of one to three by each author.
+// Sends `count` numbered messages. `mixed` is the number of messages at the end in which the author changes
+// often: after every one to three messages.
 async function fillRoom(origin, tokens, { roomId, name }, count, mixed) {
   const bodyOf = (index) =>
     `No. ${index}: ${index === count - 1 ? lastWordsOf(name) : kTexts[index % kTexts.length]}`;
@@ -87,7 +88,8 @@ async function fillRoom(origin, tokens, { roomId, name }, count, mixed) {
   }
 }
 
-// Returns the tokens of the authors, beginning with the reader's, and the ids of the rooms by name.
+// Returns the tokens of the authors, and a map from room names to room ids. The first token belongs to the
+// account `kReader`.
 export async function seedChat(origin) {
   const accountIds = [];
   const tokens = [];

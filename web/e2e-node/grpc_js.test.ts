@@ -1,4 +1,5 @@
-// Tests the official gRPC client for Node against a real node: calls, errors, streams and channel behavior.
+// Tests the official gRPC client for Node.js against a real Parley node: calls, errors, streams and channel
+// behavior.
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 

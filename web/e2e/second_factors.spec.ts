@@ -97,7 +97,8 @@ test('a passkey is added, used and removed', async ({ open, person }) => {
   await press(settings, 'Add passkey');
   await fill(page, 'Passkey name', 'Work laptop');
   await press(page, 'Create passkey');
-  // The user adds a second passkey before the settings have loaded the list that includes the first.
+  // The user adds a second passkey while the settings dialog does not list the first passkey yet. To arrange
+  // this, the test delays GetLoginMethods until the second enrollment begins.
   await expect(codeList(page)).toHaveCount(10);
   const secondSetup = page.waitForRequest(/BeginEnrollment$/);
   await page.route(/GetLoginMethods$/, (route) => secondSetup.then(() => route.continue()));

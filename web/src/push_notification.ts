@@ -11,7 +11,8 @@ interface PushedNotification {
   readonly app_badge?: number;
 }
 
-// The `data` of a notification, as model/browser/browser_notifications.ts also writes and reads it.
+// The `data` property of a notification. model/browser/browser_notifications.ts writes and reads the same
+// fields.
 interface NotificationData {
   readonly conversationId: string;
   readonly messageId: string;

@@ -84,7 +84,7 @@ export class FakeCluster {
   readonly people: Person[] = [];
   readonly messages: Message[] = [];
   readonly files = new FakeFiles((code, reason) => refusal(code, reason, { position: ++this.position }));
-  // The request id of every send that passed a node's checks for a majority and a valid session.
+  // The request id of every send that reached a writable node and had a valid session.
   readonly sends: string[] = [];
   readonly logOuts: string[] = []; // The names of the accounts that logged out.
   private logIns = 0; // Gives each login a different token.
@@ -96,7 +96,8 @@ export class FakeCluster {
       return this.position;
     },
   });
-  // If false, the cluster behaves like a release without rooms, with which direct messages must still work.
+  // If false, the cluster behaves like a release without rooms. The web app's direct messages must still work
+  // with such a release.
   hasRooms = false;
   clusterId = 'cluster-1';
   horizon = 0n; // A watch cannot resume from before this position.

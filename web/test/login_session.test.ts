@@ -1,4 +1,5 @@
-// Tests how two tabs share a session when the browser is slow to pass writes to localStorage between them.
+// Tests how two tabs share a session when each tab sees the other tab's changes to localStorage only after a
+// delay.
 import { create } from '@bufbuild/protobuf';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 

@@ -49,7 +49,8 @@ class LargeExport(ProgramTest):
                 summary, cpu_s, peak_mib = self.run_measured("cluster", "export", f"export-{size}", "--data", "n1")
                 elapsed_s = time.monotonic() - started
             self.assertGreaterEqual(summary["messages"], sent)
-            # The total includes the background sender's messages, so count the hexadecimal bodies separately.
+            # The total includes the background sender's messages. To check the exact number of the other messages,
+            # count the bodies that consist of 200 hexadecimal digits.
             with (self.folder / summary["folder"] / "messages.jsonl").open("rb") as lines:
                 self.assertEqual(sum(bool(re.search(rb'"[0-9a-f]{200}"', line)) for line in lines), sent)
             self.assertEqual(self.run_measured("import", "--dry-run", summary["folder"])[0]["counts"]["messages"], summary["messages"])

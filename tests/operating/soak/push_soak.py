@@ -37,7 +37,8 @@ KILLS = 20
 ANNOUNCEMENTS = 5  # Additional messages that notify all subscribers at once.
 SENDS_PER_S = 100
 COST_ROUNDS = 5
-COST_ROUND_S = 7  # Long enough that a hanging push, with its timeout of 15 seconds, times out twice during the rounds.
+# All rounds together last long enough that a hanging push, with its timeout of 15 seconds, times out twice.
+COST_ROUND_S = 7
 COST_SENDS_PER_S = 1_000  # For each cluster. Two cores must be able to serve all clusters at this rate.
 COST_WARMUP_SENDS = 5_000
 ALLOWED_COST_RATIO = 1.05
@@ -224,7 +225,8 @@ class Push(PushTest):
         rounds = [self.measure_round(list(clusters.values())) for _ in range(COST_ROUNDS)]
         self.assertEqual(max(self.nodes.metric(node, 'parley_delivery_queued{kind="push"}') for node in self.nodes.ids), SUBSCRIBERS)
 
-        # Pass or fail depends on the totals, because a median could leave out the rounds in which the pushes time out.
+        # The assertion below uses the totals over all rounds, and not the median round. A median could ignore the
+        # rounds in which the pushes time out.
         print(f"\nCPU per send of all nodes, and its ratio to the first line (in total; median and range of {COST_ROUNDS} rounds):")
         costs_us = {}
         baseline = next(iter(clusters))

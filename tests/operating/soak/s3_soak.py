@@ -27,7 +27,7 @@ from seaweedfs import KEY_ID, SECRET, SeaweedFsTest
 
 TOTAL_BYTES = int(sys.argv[1] if sys.argv[1:] else 5_000) * 1_000_000
 FILE_BYTES = min(200_000_000, TOTAL_BYTES // 4)
-# These special characters test that Parley encodes a signed URL exactly as the server does.
+# The prefix contains special characters, to check that Parley encodes a signed URL exactly as the S3 server does.
 PREFIX = "Köln chat+1~(a=b)"
 LONG_TIMEOUT_S = 3_600
 

@@ -106,7 +106,8 @@ def word_to_purge(build_number: int) -> str:
 def measure_purge(chat: ProseChat, message: str, word: str) -> Figures:
     """Retracts the only message that contains `word`, and measures until that word has left the index's files."""
     def is_in_index() -> bool:
-        # The index omits the prefix that a word shares with the previous word, so only the ending is searched for.
+        # The index stores its words in sorted order, and omits the prefix that a word shares with the word before it.
+        # The files may therefore contain only the ending of `word`.
         return any(word[2:].encode() in file.read_bytes() for file in chat.node.data_folder(1).glob("search.db*"))
 
     def purge() -> None:
@@ -127,7 +128,7 @@ def main() -> int:
     baseline = os.environ.get("PARLEY_BASELINE")
     builds = ({"baseline": Path(baseline)} if baseline else {}) | {"this build": BUILD}
     figures, hits = {}, {}
-    # The first build writes the data, because an older build may be unable to read that of a newer one.
+    # The baseline build, if any, writes the data, because an older build may be unable to read a newer build's data.
     with tempfile.TemporaryDirectory() as folder, Cluster(baseline or BUILD, folder, 1) as node:
         chat = ProseChat(node)
         to_retract = [write(node, "MessageService/SendMessage", chat.owner.token, roomId=chat.rooms[0], body=word_to_purge(number))["position"]

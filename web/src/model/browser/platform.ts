@@ -44,7 +44,8 @@ export interface Platform {
   // Returns the service worker's PushManager, once the service worker is ready. Returns undefined if the
   // browser does not support Web Push.
   pushManager(): Promise<Pick<PushManager, 'getSubscription' | 'subscribe'> | undefined>;
-  // Runs `act` while no other tab of this origin holds the lock of that name. It needs HTTPS or localhost.
+  // Runs `act` while no other tab of this origin holds the lock called `name`. Browsers provide such locks
+  // only on HTTPS or localhost.
   withLock(name: string, act: () => Promise<void>): Promise<unknown>;
 }
 

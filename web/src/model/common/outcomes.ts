@@ -5,7 +5,8 @@ import type { Outcome } from '../contract/common';
 const kTryLater = 'Parley is temporarily unavailable. Try again in a moment.';
 const kAfterUpgrade = 'This feature will be available once the server upgrade is complete.';
 const kBusy = 'Parley is busy. Try again in a moment.';
-// The messages that the user sees for error reasons. For other reasons, the node's own message is shown.
+// Maps the reason of an error to the message that the user sees. If a reason is not listed here, the node's
+// own message is shown.
 const kErrorMessages: Readonly<Record<string, string>> = {
   UNAVAILABLE: "Can't reach Parley. Check your connection and try again.",
   OVERLOADED: kBusy,

@@ -29,7 +29,8 @@ export interface BackupHealth {
   readonly nextIn_s: number | undefined;
 }
 
-// The certificate that the cluster obtains through ACME. The times are undefined until it has one.
+// The certificate that the cluster obtains through ACME. `age_s` and `left_s` are undefined until the cluster
+// has a certificate.
 export interface CertificateHealth {
   readonly domain: string;
   readonly age_s: number | undefined;

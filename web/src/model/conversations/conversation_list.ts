@@ -297,7 +297,8 @@ export class Conversations {
         queued: newest ? countWaiting(queued ?? []) : 0,
       };
     });
-    // Add rows for the recipients in the outbox that have no loaded conversation, such as those of a first message.
+    // Add a row for each recipient in the outbox that has no loaded conversation. For example, the user may
+    // be writing to that recipient for the first time.
     const unconfirmed = [...waiting].map(
       ([peer, entries]): BasicRow => ({
         key: `p${peer}`,

@@ -318,7 +318,7 @@ export class MessageLoader {
   #onFailed(error: CallError): boolean {
     this.error.value = errorMessage(error);
     if (error.kind === 'unavailable') return false;
-    // No account has this name, so there is nothing to show and no message can be sent.
+    // If no account has the peer's name, there is nothing to show and no message can be sent.
     if (error.reason === 'ACCOUNT_NOT_FOUND') this.#peer.isGone.value = true;
     this.loading.value = null;
     return true;
@@ -331,6 +331,8 @@ export class MessageLoader {
     const response = pages.flatMap(({ messages }) => messages).reverse();
     const olderToken = pages.at(-1)?.nextPageToken ?? '';
     // A cluster that was restored from a backup has a new id, and may lack the newest messages and positions.
+    // Loaded messages that are newer than the response are therefore kept only if the cluster id is
+    // unchanged.
     const source = { position: asOf, clusterId: clusterIdOf(pages[0]?.asOf) };
     const isSameCluster = this.#guard.isSameCluster(source.clusterId);
     const all = isSameCluster ? [...response, ...this.#newerThan(response, asOf)] : response;

@@ -62,7 +62,8 @@ export class Reading {
     this.#messages = messages;
     this.#shown = shown;
     this.#options = options;
-    // When marking as read is switched on, the messages seen while it was off count as unseen again.
+    // The messages that the user saw while marking as read was off have not been marked. When the user
+    // switches marking on, treat those messages as unseen again.
     this.close = effect(() => {
       if (context.readState.isEnabled.value) this.#seenHere.value = new Set();
     });

@@ -5,7 +5,8 @@ interface InstallPrompt extends Event {
   prompt(): Promise<unknown>;
 }
 
-// Set while the browser lets the web app open its installation dialog. Only browsers based on Chromium do that.
+// Holds a value while the web app is allowed to open the browser's installation dialog. Only browsers based
+// on Chromium allow that.
 export const installPrompt = signal<InstallPrompt | undefined>(undefined);
 
 // Call this at startup, because the browser fires `beforeinstallprompt` soon after the page loads.

@@ -163,7 +163,9 @@ function DeleteAccountForm({ cancel }: { readonly cancel: () => void }) {
       const outcome = await view.app.deleteAccount(password);
       setBusy(false);
       if (outcome.ok) {
-        view.reset(false); // Nobody will log in to this account again, so the open room must not stay in the URL.
+        // When a session ends, the open room can stay in the URL, to reopen at the next login. Nobody will
+        // log in to this account again, so remove the room from the URL.
+        view.reset(false);
         return;
       }
       found = outcome.message;
@@ -227,7 +229,8 @@ function DeleteAccount() {
 
 function AccountSettings({ count, changed }: SessionChanges) {
   const own = useOwnLogins(count);
-  // Assume a password until the login methods are known. Nodes of older releases cannot report them.
+  // Assume that the account has a password as long as its login methods are unknown. They stay unknown if the
+  // node runs an older release that cannot report them.
   const hasPassword = !own?.ok || own.value.methods.hasPassword;
   return (
     <>

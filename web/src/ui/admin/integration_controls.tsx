@@ -80,7 +80,8 @@ interface RoomSelectProps {
   readonly choose: (room: BotRoom | undefined) => void;
 }
 
-// Offers the rooms to which the admin can add a bot. Place it in an element of the class "invite", which styles it.
+// Offers the rooms to which the admin can add a bot. This component gets its styles only inside an element of
+// the class "invite".
 export function RoomSelect({ label, noRoomText, excluded = [], chosen, choose }: RoomSelectProps) {
   const { rooms } = useTeam();
   const all = useQuery(() => rooms.browse(), []);

@@ -1,4 +1,5 @@
-// Gives the views access to second factors and single sign-on, whose code is downloaded on demand.
+// Gives the views access to second factors and single sign-on. The JavaScript for these features is
+// downloaded on demand.
 import type { ComponentChildren } from 'preact';
 import type { Outcome } from '../../model/contract/common';
 import type { LoginMethods, Logins } from '../../model/contract/logins';

@@ -44,7 +44,8 @@ export function useUserSearch(
 ): SearchResults & { readonly isSettled: boolean; readonly more: () => void } {
   const { app } = useView();
   const [found, setFound] = useState<SearchResults>({ pattern: '', people: [], hasMore: true, error: '' });
-  // The last pattern that stayed unchanged for a second. Its search counts as settled even without results.
+  // The last pattern that stayed unchanged for a second. For this pattern, `isSettled` is true even if the
+  // results have not arrived yet.
   const [late, setLate] = useState('');
   const more = useRef<() => void>(() => undefined);
   useEffect(() => {

@@ -9,7 +9,8 @@ const RowMenu = lazyComponent(async () => (await import('./row_menu')).RowMenu);
 
 const kLongPress_ms = 450;
 
-// Returns the event handlers for the element that contains the rows, and the menu if it is open.
+// Returns `handlers`, the event handlers for the element that contains the rows. Also returns `menu`, which
+// is defined while a row's menu is open.
 export function useRowMenu(rows: readonly ConversationRow[]) {
   const { isAvailable } = useTeam().activity;
   const [opened, setOpened] = useState<{ readonly id: bigint; readonly near: DOMRect }>();

@@ -19,7 +19,8 @@ import {
 
 export { splitAtLinks } from './links';
 
-// Code is hidden from markdown-it behind these noncharacters, which Unicode reserves for such internal use.
+// These two placeholders replace parts of a message before markdown-it parses the message. They are
+// noncharacters, which Unicode reserves for such internal use.
 const kBlockMark = '\ufdd0'; // Stands for a whole code block.
 const kLiteralBacktick = '\ufdd1';
 const kDeepestInline = 4;
@@ -96,7 +97,8 @@ function append(siblings: MarkdownNode[], node: MarkdownNode): void {
   else if (node !== '') siblings.push(node);
 }
 
-// As in CommonMark, one space on each side of the code only separates it from the backticks.
+// As in CommonMark, if the code begins and ends with a space, one space is removed from each end. Those
+// spaces serve only to separate the code from the backticks.
 function codeSpanOf(span: string): MarkdownElement {
   const marker = /^`+/u.exec(span)?.[0].length ?? 0;
   const code = span.slice(marker, -marker);
