@@ -222,7 +222,7 @@ class Membership(ProgramTest):
         machines.wait_until_ready(1)
 
     def test_single_server_that_lost_only_its_log_starts_over_only_with_a_flag(self) -> None:
-        # This server has no settings file and no TLS folder, and therefore no membership record. Only the state that
+        # A single server without a settings file or a TLS folder has no membership record. Only the state that
         # remains in the data folder shows that a log was lost.
         machines = self.machines(1, "flags")
         old_id = self.status(machines, 1)["clusterId"]
