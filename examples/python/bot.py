@@ -31,7 +31,8 @@ def answer(chat: services.MessageServiceStub, ping: api.Message) -> None:
 def watch(chat: services.MessageServiceStub) -> None:
     cluster_id, position = position_file.read_text().split() if position_file.exists() else ("", "")
     request = api.WatchRequest(all_events=True, cluster_id=cluster_id, after_position=int(position) if position else None)
-    # The timeout makes the bot leave a node that has frozen or has lost contact with the other nodes.
+    # The timeout ends every watch after 30 seconds, and the bot then continues at the next node. So the bot does not
+    # stay on a node that has frozen or has lost contact with the other nodes.
     for event in chat.Watch(request, metadata=auth, timeout=30):
         if event.HasField("resync"):
             print("the saved position cannot be resumed, so some messages were missed", file=sys.stderr)

@@ -30,7 +30,8 @@ async function answer(chat: Client<typeof MessageService>, ping: Message) {
 async function watch(chat: Client<typeof MessageService>) {
   let [clusterId, saved] = existsSync(positionFile) ? readFileSync(positionFile, 'utf8').split(' ') : [];
   const request = { allEvents: true, clusterId, afterPosition: saved ? BigInt(saved) : undefined };
-  // The timeout makes the bot leave a node that has frozen or has lost contact with the other nodes.
+  // The timeout ends every watch after 30 seconds, and the bot then continues at the next node. So the bot
+  // does not stay on a node that has frozen or has lost contact with the other nodes.
   for await (const { event, position } of chat.watch(request, { headers, timeoutMs: 30_000 })) {
     if (event.case === 'resync') {
       console.error('the saved position cannot be resumed, so some messages were missed');

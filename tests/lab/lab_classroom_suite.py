@@ -11,7 +11,8 @@ from lab_cluster import LAB, PATIENT, wait_until
 import tutorial_suite  # lab_cluster has added its folder to the path.
 from tutorial_suite import Step
 
-# Matches the log line that a bully or write-to-all server prints once it has started and caught up.
+# Matches the line that a server logs once it has started and caught up, if the server runs the protocol "bully" or
+# "write-to-all" (see docs/lab/designs.md).
 HAS_CAUGHT_UP = "becomes the leader|follows server|keeps its own data|replaces its data"
 
 

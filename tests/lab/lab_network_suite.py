@@ -91,7 +91,8 @@ class Join(LabTest):
         cluster.wait_until_settled(4)
         self.assertEqual(cluster.texts("bob", via=(4,)), ["before"])
 
-        # The flags of server 3 do not name server 4, so server 3 must keep that address across a restart.
+        # The flags of server 3 do not contain the address of server 4, so server 3 must remember that address across a
+        # restart.
         cluster.wait_for_log(3, "adds server 4")
         cluster.kill(3)
         cluster.start(3)
@@ -191,7 +192,8 @@ class BadConnections(LabTest):
         cluster = self.new_cluster("write-to-all")
         cluster.start(2)
         greeting = json.dumps({"protocol": "write-to-all", "server": 1, "servers": cluster.server_list()}) + "\n"
-        # The test plays server 1, and closes the connection either after it has read the write or before its greeting.
+        # The test acts as server 1. In the first case, it closes the connection after reading the client's write. In
+        # the second case, it closes the connection before sending a greeting.
         for receives_write, outcome, accounts in ((True, "unknown", []), (False, "done", ["alice"])):
             with self.subTest(outcome), socket.create_server(("127.0.0.1", cluster.ports[1])) as listener:
                 listener.settimeout(TIMEOUT_S)

@@ -34,7 +34,8 @@ class Acme(AcmeTest):
         self.wait_for_certificate(1)
         survivor, other = self.nodes.running
 
-        # Clients that dial an IP address or another name still get a certificate from the cluster's own CA.
+        # A client that dials an IP address, or a name other than the cluster's domain, still gets a certificate from
+        # the cluster's own CA.
         self.assertEqual(self.nodes.request(survivor, "GET", "/healthz")[0], 200)
         with socket.create_connection((self.nodes.address(survivor), self.https_port)) as plain:
             self.nodes.tls.wrap_socket(plain, server_hostname="localhost").close()

@@ -72,7 +72,8 @@ class CaRotation(RotationTest):
         result = self.wait_for_rotation(3)
         self.assertEqual(result["phase"], "CA_ROTATION_PHASE_FINISHED")
         self.expect_only_new_ca(cluster, [1, 2, 3])
-        # Node 1 refuses all join tokens until it has applied the end of the rotation, which an election can delay.
+        # The checks below send join tokens to node 1. That node refuses even a valid token until it has applied the end
+        # of the rotation, so wait for it. An election can make node 1 apply the end later than node 3.
         self.wait_for_rotation(1)
         # A join token consists of the CA's fingerprint and a secret. The secret of a token from before the rotation
         # must be refused even if it is combined with the new CA's fingerprint.

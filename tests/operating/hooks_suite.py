@@ -66,7 +66,8 @@ class Incoming(HookTest):
         for payload, word in refused.items():
             self.assertEqual(self.post(token, payload), (400, word), payload[:40])
         self.assertEqual(self.post("0" * 32, {"text": "hello"}), (404, "no_service"))
-        # Unlike Python's client, curl reads a response that arrives before the whole request has been sent.
+        # The node rejects this oversized request before the client has sent all of it. Use curl, because curl reads
+        # such an early response and Python's client does not.
         (self.folder / "large").write_text(json.dumps({"text": "x" * 1_100_000}))
         self.assertEqual(self.run_client("curl", "-q", "-s", "--cacert", self.folder / "tls/authority.crt", "-w", " %{http_code}", "--data-binary",
                                          f"@{self.folder / 'large'}", f"https://127.0.0.1:{self.nodes.http[1]}/hooks/{token}"), "invalid_payload 413")

@@ -173,7 +173,8 @@ class Safeguards(ProgramTest):
         self.assertIn("warning", self.shell("parley cluster backup text --data n1 >/dev/null"))
         warning = json.loads(self.shell("parley cluster backup json --data n1 --json >/dev/null"))["warning"]
         self.assertEqual(warning["reason"], "STALE_BACKUP")
-        # This comes last, because a node refuses further backups until it has noticed that the client has cancelled this one.
+        # With --require-majority, the client cancels the backup when the node reports that its data may be stale. The
+        # node refuses further backups until it has noticed the cancellation, so this command must come last.
         self.shell("parley cluster backup none --data n1 --require-majority", code=3)
         self.assertEqual(list(self.folder.glob("none*")), [])
 

@@ -46,7 +46,8 @@ class BackupsInFolder(ScheduledBackupTest):
         self.assertEqual(self.listed(), original)
         self.assertIn("now replaces", self.parley("--timeout", 60, "cluster", "confirm-restore", "--data", "new/n1"))
         self.wait_for_first_backup("new/n1")
-        # The original cluster's backups stay for 30 days, although the list is then longer than --backup-keep.
+        # The original cluster's backups stay for 30 days, even if there are then more backups than --backup-keep
+        # allows.
         newest, *previous = self.listed()
         self.assertEqual(previous, original)
         self.assertLess(int(newest["addedBytes"]), len(self.contents) // 4)
@@ -71,7 +72,8 @@ class BackupsInFolder(ScheduledBackupTest):
         self.start_chat_with_file()
         name = self.back_up_now()["lastGoodName"]
         (self.folder / "key").write_text("another key of enough length")
-        # A new location helps only a command that writes backups, so the commands that read them give other advice.
+        # The error for a wrong key gives advice that depends on the command. A command that writes backups can use a
+        # new backup location. A command that reads backups needs the existing ones, so it asks for the right key.
         self.assertRegex(self.parley("cluster", "backups", "now", "--data", "n1", code=1), "wrong key .* new location with backup-to")
         self.assertRegex(self.restore("fresh", code=1), "wrong key for its backups; .* give the right key")
         self.assertRegex(self.restore("fresh", code=1, access=[]), "are encrypted[^;]*; give their key with --backup-key-file FILE$")

@@ -100,7 +100,8 @@ test('a returning reader finds what is meant for them, and arranges the sidebar'
     consoles.expectRefusal(401); // The settings dialog's calls that are still in flight at the logout are refused.
     await (await chat.openSettings()).getByRole('button', { name: 'Log out' }).click();
     await expect(chat.loginScreen).toBeVisible();
-    // The logout resets the title and the URL one frame later, which would discard a link opened before then.
+    // One frame after the login screen appears, the app resets the title and the URL. That reset would
+    // discard a link that was opened too early, so wait for the title to change.
     await expect(page).toHaveTitle('Parley');
     await chat.visit(`#/message/${String(mention)}`);
     await page.reload();

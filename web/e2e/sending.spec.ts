@@ -29,7 +29,8 @@ for (const viewport of [
     person,
   }) => {
     const [ann, ben] = [await person('ann'), await person('ben')];
-    // The date must not change, because a message on a new day is laid out with a different height.
+    // Use a time zone in which midnight cannot pass during the test, because a message on a new day is laid
+    // out with a different height.
     const chat = await open({ as: ann, viewport, locale: 'en-US', timezoneId: daytimeZone() });
     await chat.visit(`#/with/${ben.name}`);
     await chat.send('first');

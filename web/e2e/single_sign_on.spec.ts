@@ -78,7 +78,8 @@ test('faulty ID tokens are refused, and a rotated signing key is picked up', asy
     await logInWithSso(chat.page);
     await expectRefused(chat, reason);
   }
-  // A token that is signed again without any change is accepted, so each refusal above was due to its fault.
+  // The provider signed each token above again after changing it. Check that a token is accepted if it is
+  // signed again without a change. This shows that the changes caused the refusals, and not the new signing.
   provider.tokenChange = {};
   await logInWithSso(chat.page);
   await expectLoggedIn(chat, provider.identity.preferred_username);

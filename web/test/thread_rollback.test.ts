@@ -52,7 +52,8 @@ test("an edit of a thread's first message is not rolled back after its event is 
   const refreshFromOldState = recordState();
   server.edit(threadId, 'edited');
   await until(() => thread.firstMessage.value?.body === 'edited');
-  // Hold back the reload of the lists, so that the resync does not refresh the thread.
+  // The outage below ends in a resync, because the watch cannot resume. The tab then reloads its lists, and
+  // refreshes the thread once they have loaded. Hold back the list of rooms to prevent that refresh.
   let isHeld = true;
   cluster.onCall = (_, name) => (name === 'listRooms' ? until(() => !isHeld) : undefined);
   await duringOutage(() => (cluster.horizon = fixture.post('missed')));

@@ -55,7 +55,8 @@ const noCycle = {
   },
 };
 
-// The option lists all folders of src/, lowest first. A file may import only from its own and lower folders.
+// This rule takes one option: a list of all folders of src/, starting with the lowest layer. A file may
+// import only from its own folder and from folders that come earlier in the list.
 const folderOrder = {
   meta: { schema: [{ type: 'array', items: { type: 'string' } }] },
   create(context) {

@@ -15,7 +15,8 @@ const icons = [
   { name: 'icon-192.png', source: 'icon.svg', size: 192 },
   { name: 'icon-512.png', source: 'icon.svg', size: 512 },
   { name: 'icon-maskable-512.png', source: 'icon-maskable.svg', size: 512 },
-  // iOS rounds the corners itself and fills transparent pixels with black, so it needs the square icon.
+  // iOS rounds the corners itself and fills transparent pixels with black. So use icon-maskable.svg, which
+  // fills the whole square.
   { name: 'apple-touch-icon.png', source: 'icon-maskable.svg', size: 180 },
   { name: 'badge-96.png', source: 'icon.svg', size: 96, style: silhouette },
 ];

@@ -85,7 +85,8 @@ class FileStoreSuite(FileStoreTest):
             arguments = ["--timeout", 1, "cluster", "file-store", "--wait", "--data", self.nodes.data_folder(2)]
             wait_until(lambda: re.search(f"^waiting: .*{text}", self.parley(*arguments, code=3), re.MULTILINE), f"--wait prints: {text}")
 
-        # Node 2 has no settings for the store, but must still report the move that waits for it.
+        # Only node 1 gets the settings for the file store, so the move to the store waits for node 2. Node 2 must
+        # report that move although it lacks the settings.
         self.ask_for("store", 1)
         wait_until(lambda: "waits for node 2" in self.parley("cluster", "file-store", "--data", self.nodes.data_folder(2), code=None),
                    "node 2 reports the move")

@@ -22,7 +22,8 @@ MAX_MEMORY_MIB = 700
 def connect_and_send(cluster: Cluster, request: str) -> socket.socket:
     plain = socket.socket()
     plain.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4_096)
-    # Use segments of Ethernet size. With loopback's large segments, the kernel's buffers would hold the whole response.
+    # Use TCP segments of Ethernet size. With loopback's large segments, the kernel's buffers would hold the whole
+    # response, and the node would not have to wait for a slow reader.
     plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1_400)
     plain.connect(("127.0.0.1", cluster.http[1]))
     connection: socket.socket = cluster.tls.wrap_socket(plain, server_hostname="127.0.0.1")
@@ -52,7 +53,8 @@ class ManyConnections(ProgramTest):
         send(cluster, token, ["x" * 16_000] * 50)
         alone = send_latency_ms(cluster, token)
         idle: list[socket.socket] = []
-        # Opening all connections takes longer than the idle timeout, so the earlier ones are kept alive in between.
+        # Opening all connections takes longer than the node's idle timeout. So open them in four batches, and after
+        # each batch send a request on every connection to keep it open.
         while len(idle) < IDLE_CONNECTIONS:
             idle += [self.enterContext(connect_and_send(cluster, HEALTH_REQUEST)) for _ in range(IDLE_CONNECTIONS // 4)]
             for connection in idle:

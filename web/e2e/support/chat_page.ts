@@ -157,7 +157,8 @@ export class ChatPage {
     const log = this.log();
     await log.focus();
     for (;;) {
-      // Check the position and add the listener in one step, because near its end the list may scroll by itself.
+      // Check the position and add the listener in one step. Near its end, the list may scroll to the end by
+      // itself. If that happened between two steps, the listener would wait for an event that never comes.
       const scroll = await log.evaluateHandle((list) => ({
         isAtEnd: list.scrollHeight - list.clientHeight - list.scrollTop < 1,
         ended: new Promise((resolve) => list.addEventListener('scrollend', resolve, { once: true })),

@@ -133,7 +133,8 @@ function Shell() {
   // every heartbeat.
   const isLive = useComputed(() => view.app.connection.value.kind === 'live');
   useSignalEffect(() => {
-    // The admin status is looked up by account name, so the lookup is repeated when that name changes.
+    // The admin status is looked up by account name. A rename gives `session` a new value, so this effect
+    // then runs again and repeats the lookup.
     if (isLive.value && view.app.session.value.kind === 'signed_in')
       void view.app.access.refreshAdminStatus();
   });

@@ -82,7 +82,7 @@ export class ActivityPages {
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
     }
-    // The call failed, or a lagging node answered it. The reload fetches the new page too.
+    // The call failed, or a lagging node answered it. Request a reload, which also fetches the new page.
     void this.refetcher.request();
     // While the end of the list is visible, the view asks for more items again as soon as this method
     // returns. Wait before returning, so that the view does not repeat the failed call in a tight loop.

@@ -56,9 +56,11 @@ export interface InterruptedAction {
   readonly argument: string;
 }
 
-// Why the browser leaves for the provider. The request is saved until the browser returns.
+// Describes why the app sends the browser to the single sign-on provider. The app saves this object until the
+// browser returns.
 export interface SsoRequest {
-  // 'log_in_again' replaces the current session with a recent one of the same account.
+  // 'log_in_again' replaces the current session with a new session of the same account. The new session
+  // counts as a recent login.
   readonly purpose: 'log_in' | 'log_in_again' | 'link';
   readonly fragment: string; // The URL fragment to return to.
   readonly linkCode?: string | undefined; // The code of an invitation or reset link.
@@ -77,7 +79,8 @@ export interface SsoResult {
   readonly outcome: Outcome<NameRequest | undefined>;
 }
 
-// A method that completes a login switches to the new session, and logs out of the previous one if there is one.
+// When a function of this interface completes a login, it switches to the new session. It also logs out of
+// the previous session, if there is one.
 export interface Logins {
   methods(): Promise<Outcome<LoginMethods>>;
   passkeyProblem(): string | undefined; // Explains why passkeys cannot be used in this browser or at this address.

@@ -168,7 +168,8 @@ export interface Timeline {
   jumpToFirstUnread(): Promise<void>; // Moves the window and the "New messages" divider to the first unseen message.
   // Moves the window to a message of any age, and pauses reading. Call it only after the first load.
   jumpTo(id: bigint, options?: JumpOptions): Promise<Outcome>;
-  // Like `jumpTo`, for the first message at or after `time`, or else the last message. Returns its id.
+  // Like `jumpTo`, but goes to the first message at or after `time`. If there is no such message, it goes to
+  // the last message. Returns the id of the chosen message.
   jumpToDate(time: Date): Promise<Outcome<bigint>>;
   // The room's unread mentions and replies, oldest first. A thread's timeline lists only those in the thread.
   readonly unreadMentions: ReadonlySignal<readonly UnreadMention[]>;

@@ -62,7 +62,8 @@ export class PushSubscriber implements Push {
     const isLive = computed(() => context.app.connection.value.kind === 'live');
     const stops = [
       effect(() => {
-        // The cluster stores a subscription with its session, so this effect must also run for each new session.
+        // A subscription belongs to one session, so each new session must subscribe again. Reading
+        // `session.value` here makes this effect run whenever the session changes.
         const wanted = context.app.session.value.kind === 'loading' ? 'unknown' : this.#wanted.value;
         untracked(() => void this.#update(wanted));
       }),

@@ -96,7 +96,8 @@ export class SingleSignOn {
         { ...fields, attempt: saved.attempt },
         kProviderTimeouts,
       );
-      // The action that needed the recent login must not be repeated for another account.
+      // A user logs in again when an action needs a recent login, and the views then repeat that action.
+      // Reject a login to another account, so that the action is not repeated for the wrong account.
       if (saved.request.purpose === 'log_in_again' && session?.account?.id.toString() !== saved.accountId) {
         if (session) await discardSession(this.#context, session.token);
         return failure(

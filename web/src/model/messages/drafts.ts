@@ -144,7 +144,8 @@ export class Drafts {
         this.replyTargets.of(name).value = { ...target, text: quoteOf(message).text };
   }
 
-  // Clears the reply targets and edits of the given messages, or all of those in the given room.
+  // Clears the reply targets and edits that refer to the given messages. With `roomId`, it also clears every
+  // reply target and edit in that room.
   onDeleted(messageIds: readonly bigint[], roomId?: bigint): void {
     for (const values of [this.replyTargets, this.edits])
       for (const [name, value] of values.all.peek())

@@ -14,7 +14,7 @@ export type Step =
   | 'join' // Before an attempt, when `isStartedElsewhere` is true for the entry.
   | 'lose' // An attempt ended with an unknown outcome.
   | 'give_back' // No attempt can have taken effect, and none is possible for now.
-  | 'renew' // The entry gets a new request id, because it was never executed with the old one.
+  | 'renew' // The entry gets a new request id. The old id was refused for its timestamp, and never executed.
   | 'fail' // The message was refused or given up, and is not retried automatically.
   | 'retry' // The user retries a failed message.
   | 'discard';

@@ -205,7 +205,8 @@ function BotSettingsForm(props: BotProps) {
   );
 }
 
-// Disabling a bot is the same call as disabling a person, so it needs the admin's interface for accounts.
+// This component needs `accounts`, the admin's interface for accounts, because a bot is disabled with the
+// same call as a person.
 function BotStatus({ accounts, ...props }: BotProps & { readonly accounts: Admin }) {
   const { admin, bot, hideTokens } = props;
   const { change, problem } = useBotAction(props);

@@ -39,7 +39,8 @@ function QrCode({ text }: { readonly text: string }) {
 
 interface SetupProps {
   readonly enrollment: Enrollment;
-  // Runs the call that adds the factor, and handles a login that has become too old meanwhile.
+  // Runs the call that adds the factor. If the call fails because the user logged in too long ago, `guard`
+  // asks the user to log in again.
   readonly guard: (add: () => Promise<Outcome<AddedFactor>>) => Promise<Outcome<AddedFactor>>;
   readonly done: (added: AddedFactor) => void;
   readonly cancel: () => void;

@@ -1,4 +1,5 @@
-// The step of a login that follows the password: using a second factor, or setting up the first one.
+// The step of a login that follows the password. The user uses a second factor, or sets one up if the account
+// has none.
 import { useState } from 'preact/hooks';
 import type { Outcome } from '../../model/contract/common';
 import type { Logins, PendingLogin } from '../../model/contract/logins';

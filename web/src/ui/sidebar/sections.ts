@@ -14,7 +14,8 @@ export interface PlacedRow {
 // A list of up to this many rows fits on the screen, so its unread rows need no section of their own.
 const kShortList = 10;
 
-// A conversation that is muted completely never asks for attention. It can still appear in Activity.
+// A conversation that is muted completely (notification level "nothing") is never shown as unread in the
+// sidebar. It can still appear in Activity.
 export const isUnread = (row: ConversationRow): boolean =>
   row.level !== 'nothing' && (row.unread > 0 || row.forMe > 0);
 export const isDirect = (row: ConversationRow): boolean => !row.room || row.group !== undefined;

@@ -70,7 +70,8 @@ export function textOf(nodes: readonly MarkdownNode[]): string {
   return text;
 }
 
-// Returns the distinct names after an @, in lower case and with any trailing punctuation.
+// Returns the distinct names that follow an @, in lower case. Punctuation at the end of a name is not
+// removed: "@Ann." gives "ann.".
 export function mentionsIn(nodes: readonly MarkdownNode[]): string[] {
   const names = nodes.flatMap((node) => {
     if (typeof node === 'string' || node.kind === 'code_block') return [];
@@ -83,7 +84,8 @@ export function mentionsIn(nodes: readonly MarkdownNode[]): string[] {
 export function renderCostOf(nodes: readonly MarkdownNode[]): number {
   let cost = 0;
   for (const node of nodes) {
-    // Each # in a text may become a link to a room, up to 50 of them, so each adds to the cost.
+    // Each # in a text may become a link to a room, which adds to the cost. A text gets at most 50 such
+    // links.
     if (typeof node === 'string') cost += 4 * (node.split('#', 51).length - 1);
     else if (node.kind !== 'element') cost += 8;
     else
