@@ -80,8 +80,9 @@ export const test = base.extend<TestFixtures, WorkerFixtures>({
       const { node = 1, host, as, in: own = browser, ...contextOptions } = options;
       const context = await own.newContext(contextOptions);
       consoles.watch(context);
-      // Make `subscribe` fail, because no test may contact a browser vendor's push service. push_service.ts
-      // replaces `subscribe` with a version that works with the tests' own push service.
+      // Make `subscribe` fail, because no test may contact a browser vendor's push service. A test that
+      // needs pushes calls PushService.attach() afterwards, which replaces this failing `subscribe` with a
+      // version that uses the tests' own push service.
       await context.addInitScript(() => {
         if ('PushManager' in window)
           PushManager.prototype.subscribe = () => Promise.reject(new DOMException('', 'AbortError'));
