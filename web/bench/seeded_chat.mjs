@@ -67,8 +67,8 @@ export async function call(origin, method, body, token) {
   return response.json();
 }
 
-// Sends `count` numbered messages. `mixed` is the number of messages at the end in which the author changes
-// often: after every one to three messages.
+// Sends `count` numbered messages. In the last `mixed` messages, the author changes after every one to three
+// messages, as in a real conversation.
 async function fillRoom(origin, tokens, { roomId, name }, count, mixed) {
   const bodyOf = (index) =>
     `No. ${index}: ${index === count - 1 ? lastWordsOf(name) : kTexts[index % kTexts.length]}`;
@@ -89,7 +89,7 @@ async function fillRoom(origin, tokens, { roomId, name }, count, mixed) {
 }
 
 // Returns the tokens of the authors, and a map from room names to room ids. The first token belongs to the
-// account `kReader`.
+// account `kReader`, which is one of the authors and also the account that the benchmarks log in to.
 export async function seedChat(origin) {
   const accountIds = [];
   const tokens = [];

@@ -44,8 +44,8 @@ export interface Platform {
   // Returns the service worker's PushManager, once the service worker is ready. Returns undefined if the
   // browser does not support Web Push.
   pushManager(): Promise<Pick<PushManager, 'getSubscription' | 'subscribe'> | undefined>;
-  // Runs `act` while no other tab of this origin holds the lock called `name`. Browsers provide such locks
-  // only on HTTPS or localhost.
+  // Waits for the lock called `name`, and holds that lock while `act` runs. All tabs of this origin share
+  // the lock. Call this method only on HTTPS or localhost, because browsers provide no locks elsewhere.
   withLock(name: string, act: () => Promise<void>): Promise<unknown>;
 }
 

@@ -318,7 +318,8 @@ export class MessageLoader {
   #onFailed(error: CallError): boolean {
     this.error.value = errorMessage(error);
     if (error.kind === 'unavailable') return false;
-    // If no account has the peer's name, there is nothing to show and no message can be sent.
+    // In a direct conversation, `#peer` is the other person. If no account has that person's name, there is
+    // nothing to show and no message can be sent.
     if (error.reason === 'ACCOUNT_NOT_FOUND') this.#peer.isGone.value = true;
     this.loading.value = null;
     return true;

@@ -163,8 +163,8 @@ function DeleteAccountForm({ cancel }: { readonly cancel: () => void }) {
       const outcome = await view.app.deleteAccount(password);
       setBusy(false);
       if (outcome.ok) {
-        // When a session ends, the open room can stay in the URL, to reopen at the next login. Nobody will
-        // log in to this account again, so remove the room from the URL.
+        // When a session ends, the URL can keep the room that was on screen, so that the next login shows
+        // that room again. Nobody will log in to this account again, so remove the room from the URL.
         view.reset(false);
         return;
       }
