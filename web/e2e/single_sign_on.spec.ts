@@ -78,8 +78,8 @@ test('faulty ID tokens are refused, and a rotated signing key is picked up', asy
     await logInWithSso(chat.page);
     await expectRefused(chat, reason);
   }
-  // The provider signed each token above again after changing it. Check that a token is accepted if it is
-  // signed again without a change. This shows that the changes caused the refusals, and not the new signing.
+  // The provider changed and then re-signed each token above. Check that a token that is re-signed without a
+  // change is accepted. This shows that re-signing alone does not cause a refusal.
   provider.tokenChange = {};
   await logInWithSso(chat.page);
   await expectLoggedIn(chat, provider.identity.preferred_username);

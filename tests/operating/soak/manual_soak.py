@@ -139,8 +139,9 @@ class Cluster(ManualTest):
         self.assertIn("Issued through ACME", self.step("on the first machine, to restore the newest backup", self.nodes[1]))
         for number in (2, 3):
             code = self.invite(self.nodes[1])
-            # This machine's ARP cache could still map the first machine's IP address to the lost machine's hardware
-            # address. Create such a stale entry. `parley setup` must then keep waiting until Linux replaces the entry.
+            # The fresh machine has the lost machine's IP address, which this machine's ARP cache could still map to the
+            # old hardware address. Create such a stale entry. `parley setup` must then keep waiting until Linux
+            # replaces the entry.
             self.nodes[number].ip("neighbour replace 192.0.2.1 dev eth0 lladdr 02:00:00:00:00:01 nud stale")
             self.nodes[number].sh(f"parley setup --join {code} --start-over")
         self.expect_all_vote()

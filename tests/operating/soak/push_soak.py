@@ -37,7 +37,7 @@ KILLS = 20
 ANNOUNCEMENTS = 5  # Additional messages that notify all subscribers at once.
 SENDS_PER_S = 100
 COST_ROUNDS = 5
-# All rounds together last long enough that a hanging push, with its timeout of 15 seconds, times out twice.
+# All rounds together last long enough that a hanging push, with its timeout of 10 seconds, times out at least twice.
 COST_ROUND_S = 7
 COST_SENDS_PER_S = 1_000  # For each cluster. Two cores must be able to serve all clusters at this rate.
 COST_WARMUP_SENDS = 5_000
