@@ -93,8 +93,8 @@ run_stages() (
   shift
   rm -rf "$logs"
   mkdir -p "$logs"
-  # Ctrl-C does not reach background jobs, so this trap sends SIGINT to each track. Each track runs in a process group
-  # of its own (`set -m` below), so that the signal reaches all of the track's processes.
+  # Tracks are background jobs, which Ctrl-C does not reach, so this trap sends SIGINT to each track. Each track runs in
+  # a process group of its own (`set -m` below), so that the signal reaches all of the track's processes.
   trap 'for track in "${!track_pids[@]}"; do kill -INT -- "-${track_pids[$track]}" 2>/dev/null || true; done; exit 130' INT TERM HUP
   for stage; do
     track=$(stage_field "$stage" 4)

@@ -75,7 +75,8 @@ class Load:
     title: str
     clients: int
     spread: bool  # Whether the clients are spread over all nodes, or all use the leader.
-    # Only Parley takes several writes in one call. For the other systems, `clients` is multiplied by this number.
+    # The number of writes that a client of Parley sends in one call. The other systems get one write in each call. For
+    # those systems, `clients` is multiplied by this number, so that all systems have equally many writes in flight.
     writes_per_call: int = 1
     reads_beside: str = ""  # For a load of reads, the name of the load of writes that it is compared with.
     grpc_client: str = "lean"

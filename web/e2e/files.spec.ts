@@ -112,8 +112,9 @@ test('pasted, dropped and photographed files can be viewed, opened and saved thr
   await button(page, 'View screen.png').click();
   await expect(page.getByAltText('screen.png')).toHaveJSProperty('naturalWidth', 900);
   await page.keyboard.press('ArrowRight');
-  // Ben sent false.jpg without its location. The web app must still have kept the EXIF tag that rotates the
-  // photo by 90 degrees. With that rotation, the photo of 900 by 360 pixels is 900 pixels high.
+  // Ben sent false.jpg with "Include location" off, so the web app removed the location from the photo's EXIF
+  // data. Check that the app kept the EXIF tag that rotates the photo by 90 degrees. With that rotation, the
+  // photo of 900 by 360 pixels is 900 pixels high.
   await expect(page.getByAltText('false.jpg')).toHaveJSProperty('naturalHeight', 900);
   await expectAccessible(anns);
   await page.keyboard.press('Escape');

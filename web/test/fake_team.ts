@@ -95,7 +95,8 @@ export class FakeTeam {
     this.changed(this.account(name), api.PersonalChangeKind.LATE_ACTIVITY);
   }
 
-  // An empty `body` retracts the message, which also removes its quote.
+  // An empty `body` retracts the message. A retracted message no longer quotes an earlier message, so it
+  // loses its `replyTo`.
   edit(id: bigint, body: string): void {
     const message = this.find(id)!;
     const version = this.host.position() + 1n;

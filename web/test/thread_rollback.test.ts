@@ -53,7 +53,8 @@ test("an edit of a thread's first message is not rolled back after its event is 
   server.edit(threadId, 'edited');
   await until(() => thread.firstMessage.value?.body === 'edited');
   // The outage below ends in a resync, because the watch cannot resume. The tab then reloads its lists, and
-  // refreshes the thread once they have loaded. Hold back the list of rooms to prevent that refresh.
+  // refreshes the thread once they have loaded. Hold back the list of rooms to delay that automatic refresh,
+  // so that the test sees only the effect of refreshFromOldState().
   let isHeld = true;
   cluster.onCall = (_, name) => (name === 'listRooms' ? until(() => !isHeld) : undefined);
   await duringOutage(() => (cluster.horizon = fixture.post('missed')));

@@ -102,8 +102,8 @@ export interface View extends Navigation, Transient {
   readonly dropAccountLink: () => void;
   isOpen(row: ConversationRow): boolean;
   readonly isSelf: (peer: string) => boolean;
-  // Adds the open conversation's id to the URL once the id is known. If `name` is given, it replaces the
-  // conversation's name in the URL, which may be outdated.
+  // Adds the open conversation's id to the URL once the id is known. The URL may also contain an outdated
+  // name for the conversation. To correct that name, pass the current name as `name`.
   setConversationId(id: bigint, name?: string): void;
   showProfile(person: ShownProfile['person'], anchor?: Element | DOMRect | null): void;
   showSearch(): void;

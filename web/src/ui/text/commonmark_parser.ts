@@ -19,8 +19,8 @@ import {
 
 export { splitAtLinks } from './links';
 
-// These two placeholders replace parts of a message before markdown-it parses the message. They are
-// noncharacters, which Unicode reserves for such internal use.
+// These two placeholders hide a message's code blocks and literal backticks while markdown-it parses the
+// message. The placeholders are noncharacters, which Unicode reserves for such internal use.
 const kBlockMark = '\ufdd0'; // Stands for a whole code block.
 const kLiteralBacktick = '\ufdd1';
 const kDeepestInline = 4;
