@@ -22,6 +22,20 @@ test('mentions, replies and edits count in the title, and chatter and deleted me
   await until(() => chat.tab.app.totalUnread.value === 2);
 });
 
+test('the quote in a reply item follows an edit and a deletion of the quoted message', async () => {
+  const chat = new TeamFixture();
+  const question = chat.post('Where?', {}, 'alice');
+  chat.post('Here', { replyTo: question });
+  await chat.signIn();
+  const list = chat.team.activity.list(false);
+  const quote = () => list.items.value[0]?.message.replyTo?.text;
+  await until(() => quote() === 'Where?', 'the reply item');
+  chat.server.edit(question, 'When?');
+  await until(() => quote() === 'When?', 'the edited quote');
+  chat.server.edit(question, '');
+  await until(() => quote() === '', 'the deleted quote');
+});
+
 test('chatter and replies in other threads cause no reload of the activity', async () => {
   const chat = new TeamFixture();
   const threadId = chat.post('a topic');

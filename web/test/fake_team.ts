@@ -107,6 +107,8 @@ export class FakeTeam {
       editedAt: timestampFromMs(Date.now()),
     });
     if (body === '') delete message.details!.replyTo;
+    for (const { details } of this.messages)
+      if (details?.replyTo?.messageId === id) details.replyTo = quoteOf(message);
     this.mention(message, version);
     const change = body === '' ? api.MessageChange.RETRACTED : api.MessageChange.EDITED;
     const value = { message: clone(api.MessageSchema, message), change, actor: message.sender };

@@ -44,6 +44,13 @@ export function repliesTo(message: Message, account: bigint): boolean {
 export const changesText = ({ change }: MessageChanged): boolean =>
   change === MessageChange.EDITED || change === MessageChange.RETRACTED;
 
+// Whether the activity item for the message `item` may show the text of `message`. The item shows its own text,
+// the text that it quotes, and the last reply in its thread.
+const mayShowTextOf = (item: Message, message: Message): boolean =>
+  item.id === message.id ||
+  item.details?.replyTo?.messageId === message.id ||
+  item.id === threadIdOf(message);
+
 export class ActivityEvents {
   // Caches, by thread id, whether the user follows the thread. The API cannot list the followed threads, so
   // each thread is looked up when this tab first receives one of its replies.
@@ -70,8 +77,7 @@ export class ActivityEvents {
       case 'messageChanged': {
         const { message } = event.value;
         if (!message?.roomId || !changesText(event.value)) return false;
-        if (!mentions(message, this.#account))
-          return this.#isLoaded(({ id }) => id === message.id || id === threadIdOf(message));
+        if (!mentions(message, this.#account)) return this.#isLoaded((item) => mayShowTextOf(item, message));
         this.#follows.delete(threadIdOf(message));
         return true;
       }
