@@ -49,7 +49,7 @@ struct TaskStates {
   bool is_restore_unconfirmed = false;
 };
 
-// The subject of the findings about the file store. The operations layer produces those findings.
+// The subject of the findings about the file store. The operations layer and the CLI produce those findings.
 inline constexpr const char* kFileStoreSubject = "file-store";
 
 // Returns the findings about the tasks. A feature that the operator has not turned on causes no warning.

@@ -105,8 +105,9 @@ struct Options {
 [[nodiscard]] std::optional<std::string> find_peer_port_mismatch(const Options& options);
 
 // Returns a warning if --cluster mixes loopback and other addresses, because other machines cannot reach a
-// node at a loopback address. Returns nullopt otherwise. `is_loopback_name` checks whether this node's host
-// name resolves only to loopback addresses, as a machine's own name does in Debian's /etc/hosts.
+// node at a loopback address. Returns nullopt otherwise. This node's own entry in --cluster also counts as a
+// loopback address if `is_loopback_name` returns true for its host. That callback checks whether a name
+// resolves only to loopback addresses, as a machine's own name does in Debian's /etc/hosts.
 [[nodiscard]] std::optional<std::string> find_loopback_in_cluster(
     const Options& options, const std::function<bool(const std::string& host)>& is_loopback_name);
 

@@ -239,10 +239,10 @@ TEST_F(Retry, J16_ClientsRecoverAfterLeaderClockWasAYearAhead) {
   EXPECT_EQ(harness.try_send(ada, "bob").verdict, Verdict::done)
       << "clients with correct clocks are unaffected";
   EXPECT_TRUE(harness.read().session(ada.session)->has_value());
-  // After an idle day, all stored results are forgotten, including that of the first send, whose request id
-  // contains a time a year ahead. The state machine treats every id up to the highest forgotten id as
-  // forgotten. A new request id with the correct time is lower than the first send's id, so the new id is
-  // refused.
+  // Request ids are ordered by the time that they contain, and the harness takes that time from the leader's
+  // clock. So the first send's id is a year ahead. After an idle day, the stored result of that send is
+  // forgotten. The state machine then treats every lower id as forgotten too. A new id with the correct time
+  // is lower, so it is refused.
   harness.timestamp().cluster_time_ms += base::kStoredResultLifetime_ms;
   (void)harness.apply(Tick{});
   (void)harness.sweep_all();

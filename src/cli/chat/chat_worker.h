@@ -24,7 +24,7 @@ namespace parley::cli {
 
 using SendOutcome = client::WriteOutcome<v1::SendMessageResponse>;
 
-// True if `word` is a slash followed by the lowercase `name`, ignoring case.
+// True if `word` is a slash followed by `name`, ignoring case.
 [[nodiscard]] bool is_slash_command_named(std::string_view word, std::string_view name);
 
 struct ChatCallbacks {

@@ -31,9 +31,9 @@ class RpcHelper {
  public:
   // Creates a helper that makes calls as the profile's account.
   explicit RpcHelper(CliContext& context) : context_(context) {}
-  // Runs `command` as the operator of the node whose data folder is `data`, or as the profile's account if
-  // `data` is empty. If the node is unreachable or there is no login, prints an error instead of running
-  // `command`.
+  // Runs `command` as the operator of the node whose data folder is `data`. If that node is unreachable,
+  // prints an error instead. If `data` is empty, runs `command` as the profile's account, or prints an error
+  // if the profile has no login.
   static ExitCode run(CliContext& context, const std::string& data,
                       const std::function<ExitCode(RpcHelper&)>& command);
 

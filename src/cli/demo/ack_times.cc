@@ -11,7 +11,8 @@ constexpr std::chrono::minutes kRetention{2};
 
 void AckTimes::add(Time time) {
   // Threads read the clock before they lock Workload's mutex and call this method, so times can arrive out of
-  // order. To keep the deque sorted, record a time that is out of order as the latest time so far.
+  // order. To keep the deque sorted, if `time` is before the last stored time, store the last time again
+  // instead.
   times_.push_back(times_.empty() ? time : std::max(time, times_.back()));
   while (times_.front() + kRetention < time) {
     times_.pop_front();

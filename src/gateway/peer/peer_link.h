@@ -134,8 +134,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   base::NodeId last_responder_;
   // When the peer's Hello arrived on the current connection.
   std::optional<std::chrono::steady_clock::time_point> established_at_;
-  // After losing a connection, the link may redial once without backoff (rule 10). This flag is true if the
-  // link has done so, and no connection has become stable since.
+  // After losing a connection, the link may redial once without backoff (rule 10). This flag is set when that
+  // redial begins. It is cleared when the redial fails or is given up, or when the resulting connection ends.
   bool has_used_immediate_reconnect_ = false;
   bool is_closed_ = false;
   bool is_backing_off_ = false;

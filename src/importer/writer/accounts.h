@@ -76,8 +76,9 @@ class Accounts {
   std::map<std::string, chat::AccountId> linked_;       // The people whom this import links, by Person::key.
   // Maps a user name in the export to that person's account, which may since have been deleted.
   std::map<std::string, MatchedAccount> matched_;
-  // The user names of the export's people who have no account yet, but have the same name as an existing
-  // account.
+  // The user names of the export's people who have no account yet, and whose name already belongs to an
+  // existing account. Names are compared after to_account_characters(). Bots and people with Role::unlisted
+  // are left out.
   std::vector<std::string> taken_names_;
   std::vector<chat::AccountId> ids_;
   std::map<std::string, chat::AccountId> ids_by_name_;

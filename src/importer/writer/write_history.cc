@@ -60,9 +60,9 @@ class ConversationWriter {
   Status begin() { return placement_.load(); }
 
   Status add(Message message) {
-    // In a room that hides its past, observe() finds the first message that each member may see. That message
-    // is later looked up in the destination, so it must be imported. messages_.add() does not import the
-    // messages of an erased person, so observe() must not receive them.
+    // Do not pass an erased person's messages to observe(), because messages_.add() does not import them. In
+    // a room that hides its past, observe() picks the first message that each member may see. That message is
+    // later looked up in the destination, which works only if the message was imported.
     if (!context_.accounts.is_erased(context_.accounts.id_of(message.author))) {
       members_.observe(message);
     }

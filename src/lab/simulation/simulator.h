@@ -24,9 +24,9 @@ struct SimulatedRun {
   RunRecord record;
 };
 
-// Runs `schedule` under `protocol`. Throws std::runtime_error if the protocol cannot create the accounts
-// although no fault has occurred yet, and passes on the protocol's own exceptions. Both mean that the
-// protocol has a bug.
+// Runs `schedule` under `protocol`. A run begins by creating the users' accounts, before any fault is
+// injected. If that step fails, this function throws std::runtime_error. It also does not catch exceptions
+// from the protocol. Either kind of exception means that the protocol has a bug.
 [[nodiscard]] SimulatedRun simulate(const Protocol& protocol, const Schedule& schedule, Detail detail);
 
 }  // namespace parley::lab

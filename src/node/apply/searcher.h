@@ -55,7 +55,7 @@ class Searcher {
   const ApplyProgress& progress_;
   const Ports ports_;
   base::BoundedQueue<PendingSearch> queue_;
-  // The following fields are used only on the search thread.
+  // The following fields, except thread_, are used only on the search thread.
   chat::SearchIndex index_;
   std::unique_ptr<chat::Reader> reader_;
   std::uint64_t file_generation_ = 0;

@@ -444,9 +444,10 @@ void CoreLoop::update_space_levels() {
       self_.id, disk_quota_.own_level() < SpaceLevel::critical && !health_.apply.needs_snapshot);
 }
 
-// Gives the WriteForwarder the space level of a majority of the voters (see DiskQuota::majority_level()).
-// That level determines which writes the WriteForwarder refuses. This function is also called before each
-// batch of writes, so that the refusals begin as soon as the node's status shows that disks are full.
+// Sets the space level by which the WriteForwarder refuses writes. On the leader, that is the level of a
+// majority of the voters (see DiskQuota::majority_level()) if it is critical or worse. In all other cases it
+// is `ample`, and no write is refused for lack of space. release_write_batch() calls this function before
+// each batch. Otherwise an operator could see a report of full disks while writes are still accepted.
 void CoreLoop::update_write_space_level() {
   std::string reason = disk_quota_.rejection_message(log_.core());
   const SpaceLevel level = reason.empty() ? SpaceLevel::ample : disk_quota_.majority_level(log_.core());

@@ -28,8 +28,8 @@ class SimulatedClients {
   // Sends all further requests to these nodes. `nodes` must not be empty.
   void use_only(std::vector<SimulatedNode*> nodes) { nodes_ = std::move(nodes); }
   void also_use(SimulatedNode& node) { nodes_.push_back(&node); }
-  // Adds "extra commands" to the workload: random changes to rooms, profiles and files. They need a newer
-  // state format than the rest of the workload.
+  // Adds "extra commands" to the workload, such as room messages and random changes to rooms, profiles and
+  // files. They need a newer state format than the rest of the workload.
   void enable_extra_commands() { extra_commands_enabled_ = true; }
   // Lets the clients finish their current operations without starting new ones.
   void stop() { is_stopping_ = true; }
