@@ -52,8 +52,9 @@ let cluster: RealCluster;
 let adminToken: string;
 beforeAll(async () => {
   cluster = await RealCluster.start(3);
-  // The first account of a chat becomes its admin, and a chat's only admin cannot be deleted. Create that
-  // account here, so that the tests get ordinary accounts, which they can delete.
+  // The first account of a chat becomes its admin, and a chat's only admin cannot be deleted while another
+  // person has an account. Create the first account here, so that the tests get ordinary accounts, which they
+  // can delete.
   adminToken = (await signUp('gRPC, proto')).token;
 });
 afterAll(async () => {

@@ -518,8 +518,8 @@ test('an older response rolls back neither the conversation list nor the unread 
     }),
   ];
   cluster.deleteBy('alice', [three!.id]);
-  // Give the outdated responses a chance to change the display: wait until the lagging node has served the
-  // conversation list and the unread counts twice each.
+  // Give the outdated responses a chance to change the display: wait until the lagging node has served four
+  // stale reads in all. `staleReads` is one total for reads of messages, conversations and unread counts.
   await until(() => cluster.node(1).staleReads >= 4);
   heal();
   await until(() => tab.app.totalUnread.value === 2 && tab.row('bob')?.lastLine === 'two');

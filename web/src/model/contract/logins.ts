@@ -70,7 +70,10 @@ export interface SsoRequest {
 // Returned when a person's first login through the provider creates an account, and the user must choose its
 // name.
 export interface NameRequest {
-  readonly takenName: string; // Empty if the provider suggested no usable name.
+  // The login name that was tried for the new account, but that another account already has. This is the
+  // name that the provider suggested, or the name last passed to `choose`. Empty if the provider suggested no
+  // usable name.
+  readonly takenName: string;
   choose(name: string): Promise<Outcome<NameRequest | undefined>>;
 }
 

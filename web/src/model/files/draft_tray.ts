@@ -42,8 +42,10 @@ async function prepare(file: File): Promise<Prepared> {
   };
 }
 
-// Shortens a file name to kMaxName_bytes, keeping its extension. A name that is valid on the user's machine
-// can be too long, because Windows and macOS limit names in characters, but a node limits them in bytes.
+// Shortens a file name to kMaxName_bytes. The extension is kept if it has at most 8 characters, all of which
+// are ASCII letters, digits or underscores. Any other extension is cut. A name that is valid on the user's
+// machine can be too long, because Windows and macOS limit names in characters, but a node limits them in
+// bytes.
 function shortenName(name: string): string {
   return new Blob([name]).size > kMaxName_bytes
     ? shortenName(name.replace(/.(?=(\.\w{1,8})?$)/su, ''))
