@@ -25,8 +25,9 @@ struct SimulatedRun {
 };
 
 // Runs `schedule` under `protocol`. A run begins by creating the users' accounts, before any fault is
-// injected. If that step fails, this function throws std::runtime_error. It also does not catch exceptions
-// from the protocol. Either kind of exception means that the protocol has a bug.
+// injected. If the protocol cannot create an account, this function throws std::runtime_error. If the
+// protocol itself throws an exception, that exception propagates to the caller. Either kind of exception
+// means that the protocol has a bug.
 [[nodiscard]] SimulatedRun simulate(const Protocol& protocol, const Schedule& schedule, Detail detail);
 
 }  // namespace parley::lab

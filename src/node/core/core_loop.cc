@@ -446,8 +446,11 @@ void CoreLoop::update_space_levels() {
 
 // Sets the space level by which the WriteForwarder refuses writes. On the leader, that is the level of a
 // majority of the voters (see DiskQuota::majority_level()) if it is critical or worse. In all other cases it
-// is `ample`, and no write is refused for lack of space. release_write_batch() calls this function before
-// each batch. Otherwise an operator could see a report of full disks while writes are still accepted.
+// is `ample`, and no write is refused for lack of space.
+//
+// This function runs on every tick, but the node's status can report full disks between two ticks.
+// release_write_batch() therefore also calls this function before each batch, so that the refusals begin as
+// soon as the status reports full disks.
 void CoreLoop::update_write_space_level() {
   std::string reason = disk_quota_.rejection_message(log_.core());
   const SpaceLevel level = reason.empty() ? SpaceLevel::ample : disk_quota_.majority_level(log_.core());

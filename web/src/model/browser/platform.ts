@@ -42,8 +42,9 @@ export interface Platform {
   onOnlineChange(changed: () => void): () => void;
   transport(origin: string): Transport;
   // Returns the service worker's PushManager, once the service worker is ready. Returns undefined if the
-  // browser has service workers but does not support Web Push. Rejects if the browser has no service workers,
-  // so call this method only if the notification permission is neither 'insecure' nor 'unsupported'.
+  // browser has service workers but does not support Web Push. Rejects if the browser has no service workers.
+  // In such a browser, `notifications.permission` is 'insecure' or 'unsupported', so do not call this method
+  // if the permission has either value.
   pushManager(): Promise<Pick<PushManager, 'getSubscription' | 'subscribe'> | undefined>;
   // Waits for the lock called `name`, and holds that lock while `act` runs. All tabs of this origin share
   // the lock. Call this method only on HTTPS or localhost, because browsers provide no locks elsewhere.

@@ -42,10 +42,10 @@ async function prepare(file: File): Promise<Prepared> {
   };
 }
 
-// Shortens a file name to kMaxName_bytes. The extension is kept if it has at most 8 characters, all of which
-// are ASCII letters, digits or underscores. Any other extension is cut. A name that is valid on the user's
-// machine can be too long, because Windows and macOS limit names in characters, but a node limits them in
-// bytes.
+// Shortens a file name to kMaxName_bytes by removing characters from its end. If the name has an extension of
+// 1 to 8 ASCII letters, digits or underscores, the characters before that extension are removed instead.
+// A name that is valid on the user's machine can be too long, because Windows and macOS limit names in
+// characters, but a node limits them in bytes.
 function shortenName(name: string): string {
   return new Blob([name]).size > kMaxName_bytes
     ? shortenName(name.replace(/.(?=(\.\w{1,8})?$)/su, ''))
