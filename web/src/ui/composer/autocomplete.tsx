@@ -27,6 +27,9 @@ function useVisibleOption(index: number) {
 
 // Returns the suggestion list for the word at the cursor, and the handlers that operate the list.
 // `conversationId` selects the slash commands to suggest. Without it, none are suggested.
+//
+// The list prevents the default action of mousedown, so that a click leaves the focus in the composer. A
+// phone's keyboard therefore stays open.
 export function useAutocomplete(
   room: Room | undefined,
   conversationId: bigint | undefined,
@@ -71,8 +74,6 @@ export function useAutocomplete(
       else return false;
       return true;
     },
-    // The list prevents the default action of mousedown, so that a click leaves the focus in the composer. A
-    // phone's keyboard therefore stays open.
     list: word && suggestions.length > 0 && (
       <div
         class="mention-list"
