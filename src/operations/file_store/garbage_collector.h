@@ -4,8 +4,8 @@
 //
 // A move of the files back to the nodes ends with the phase `emptying`. The nodes then have all chunks, so
 // even the objects of existing files count as unused. Each object's name contains a log position. In this
-// phase, an object may be deleted as soon as this node has applied the log up to that position. A later move
-// to the store never relies on such an object.
+// phase, an object may be deleted as soon as this node has applied the log up to that position. The deletion
+// is safe even if the files are later moved to the store again; is_unused() in the .cc file explains why.
 //
 // In any phase, the deletion waits in two cases:
 // - A member may be making a backup, which could still need the objects.

@@ -189,9 +189,9 @@ bool Nemesis::fail_all_power() {
 }
 
 // Cuts one node's power and makes some other nodes unreachable. This tests that the node synced its votes and
-// log entries before it told other nodes about them. If the power failure erased a vote or an entry, the only
-// other nodes that know of it may be unreachable. The remaining nodes could then elect a second leader for
-// the same term, or a leader that lacks a committed entry.
+// log entries before it reported them to other nodes. If the power failure erased a vote or an entry, the
+// only other nodes that know of it may be unreachable. The remaining nodes could then elect a second leader
+// for the same term, or a leader that lacks a committed entry.
 bool Nemesis::fail_power_with_others_unreachable() {
   SimulatedNode* const victim = &leader_or_any();
   if (!crash_and_restart(victim, CrashKind::power_failed)) {
