@@ -118,7 +118,7 @@ test('messages can be replied to, edited, reacted to, pinned, found and deleted'
   const [ann, ben] = await Promise.all([person('ann'), person('ben')]);
   const roomId = await ann.makeRoom('plans', [ben]);
   await ann.post(roomId, 'שלום לכולם, מה התוכנית?');
-  await ann.post(roomId, 'The Café opens in May');
+  const cafe = await ann.post(roomId, 'The Café opens in May');
   await ann
     .client(MessageService)
     .sendMessages({ messages: Array.from({ length: 200 }, (_, at) => ({ roomId, body: `note ${at}` })) });
@@ -176,6 +176,24 @@ test('messages can be replied to, edited, reacted to, pinned, found and deleted'
   await button(page, 'Pinned messages').click();
   await button(dialog(anns), /Café/).click();
   await expect(saying(anns, 'Café')).toBeInViewport();
+
+  await test.step('pins, search results and saved messages follow an edit or a deletion while they are open', async () => {
+    const search = page.getByRole('dialog', { name: 'Search messages' });
+    const pins = page.getByRole('dialog', { name: 'Pinned messages' });
+    const saved = page.getByRole('region', { name: 'Saved' });
+    await fromMenu(anns, 'opens in May', 'Save for later');
+    await button(page, 'Pinned messages').click();
+    await expect(pins).toContainText('opens in May');
+    await ann.edit(cafe, 'The Café opens in July');
+    await expect(pins).toContainText('opens in July');
+    await button(pins, 'Close').click();
+    await anns.list.getByRole('link', { name: 'Saved' }).click();
+    await page.keyboard.press('Control+Shift+F');
+    for (const list of [saved, search]) await expect(list).toContainText('opens in July');
+    await ann.retract(cafe);
+    await expect(saved).toContainText('(message deleted)');
+    await expect(search).toContainText('No results.');
+  });
 });
 
 test('a reply in a room arrives once despite a lost response and a reload, and two tabs survive a failover', async ({

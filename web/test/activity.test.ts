@@ -178,7 +178,7 @@ test('levels, favorites and saved messages reach the other tabs, and "nothing" l
   await until(() => other.row('#general')!.favorite);
   expect(other.row('#general')).toMatchObject({ level: 'nothing', unread: 0 });
   expect(other.row('#group-1')).toBe(group);
-  expect(await saved.list('')).toMatchObject({ value: { items: [{ message: { id: mention } }] } });
+  expect(await saved.list('')).toMatchObject({ value: { items: [{ value: { message: { id: mention } } }] } });
 });
 
 test('an unread direct conversation beyond the first page is in the list', async () => {

@@ -105,6 +105,8 @@ export class FakeCluster {
   refuseSend: ((request: SendMessageRequest) => ConnectError | undefined) | undefined;
   // Awaited before a call is handled.
   onCall: ((node: FakeNode, name: string) => Promise<void> | undefined) | undefined;
+  // Awaited after a unary call has been handled, before the caller receives the response.
+  onResponse: ((name: string) => Promise<void> | undefined) | undefined;
   // If this returns an error, a DeleteMessages call fails with that error. `name` is the caller's account name.
   refuseDelete: ((name: string) => ConnectError | undefined) | undefined;
   position = 100n;
@@ -135,7 +137,14 @@ export class FakeCluster {
   transport = (origin: string): Transport => {
     const transport = this.transports.get(origin);
     if (!transport) throw new Error(`no node at ${origin}`);
-    return transport;
+    return {
+      ...transport,
+      unary: async (method, ...rest) => {
+        const response = await transport.unary(method, ...rest);
+        await this.onResponse?.(method.localName);
+        return response;
+      },
+    };
   };
 
   node(at: number): FakeNode {
@@ -412,6 +421,7 @@ export class FakeCluster {
     serve(RoomService.method.markRoomRead, team.markRoomRead.bind(team));
     serve(RoomService.method.muteRoom, team.muteRoom.bind(team));
     serve(MessageService.method.getMessage, team.getMessage.bind(team));
+    serve(MessageService.method.searchMessages, team.searchMessages.bind(team));
     serve(MessageService.method.sendTyping, () => ({}));
     for (const [name, method] of Object.entries(ActivityService.method))
       serve(method as DescMethodUnary, (me, request) =>
@@ -496,7 +506,7 @@ export class FakeCluster {
         const all = request.newestFirst
           ? its.filter((message) => beyond === 0n || message.id < beyond).reverse()
           : its.filter((message) => message.id > beyond);
-        const page = all.slice(0, request.pageSize);
+        const page = all.slice(0, request.pageSize || all.length);
         return {
           messages: page.map((message) => this.show(message, me.id)),
           nextPageToken: page.length < all.length ? (page.at(-1)?.id.toString() ?? '') : '',

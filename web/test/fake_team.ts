@@ -115,6 +115,22 @@ export class FakeTeam {
     this.host.emit(this.everyone, message.senderId, { case: 'messageChanged', value });
   }
 
+  // Erases a message for everybody, as the expiry of a retention period does.
+  erase(id: bigint): void {
+    const [erased] = this.messages.splice(this.messages.indexOf(this.find(id)!), 1);
+    const value = { messageIds: [id], conversationId: erased!.conversationId };
+    this.host.emit(this.everyone, 0n, { case: 'deleted', value });
+  }
+
+  deleteRoom(roomId: bigint): void {
+    this.rooms.splice(this.rooms.indexOf(this.room(roomId)), 1);
+    const others = this.messages.filter((message) => message.roomId !== roomId);
+    this.messages.splice(0, this.messages.length, ...others);
+    const change = api.MemberChange.REMOVE;
+    const value = { room: { id: roomId }, change, accountIds: this.everyone, roomDeleted: true };
+    this.host.emit(this.everyone, 0n, { case: 'roomChanged', value });
+  }
+
   find(id: bigint): api.Message | undefined {
     return this.messages.find((message) => message.id === id);
   }
@@ -151,6 +167,16 @@ export class FakeTeam {
 
   getMessage(_me: Account, { messageId }: api.GetMessageRequest) {
     return { message: this.find(messageId)! };
+  }
+
+  searchMessages(_me: Account, { query }: api.SearchMessagesRequest) {
+    const quoteAt = (at: number) => this.messages[at] && quoteOf(this.messages[at]);
+    const hits = this.messages.map((message, at) => ({
+      message,
+      before: quoteAt(at - 1),
+      after: quoteAt(at + 1),
+    }));
+    return { hits: hits.filter(({ message }) => message.body.includes(query)).reverse() };
   }
 
   markRoomRead(me: Account, { roomId, upTo }: api.MarkRoomReadRequest) {

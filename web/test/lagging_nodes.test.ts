@@ -16,6 +16,7 @@ import {
   type WatchResponse,
 } from '../src/gen/parley/v1/api_pb';
 import type { ClusterReader } from '../src/model/common/cluster_reader';
+import { TextChanges } from '../src/model/common/text_changes';
 import { Conversations } from '../src/model/conversations/conversation_list';
 import { DirectUnreadCounts } from '../src/model/conversations/direct_unread_counts';
 import { Drafts } from '../src/model/messages/drafts';
@@ -321,6 +322,7 @@ const openAlone = async () => {
     readState: { isEnabled: signal(true), flush: () => undefined },
     activity: { unreadMessages: signal(new Map()), unreadInDirectThreads: () => 0 },
     drafts: new Drafts({ get: () => null, set: () => undefined, onChange: () => () => undefined }, '1'),
+    textChanges: new TextChanges(),
     trayOf: () => undefined,
     typing: { in: () => signal([]) },
     onClose: () => undefined,

@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { FailoverCaller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
+import { TextChanges } from '../src/model/common/text_changes';
 import { TabGroup } from '../src/model/connection/leader_tab_election';
 import type { DeliveryStatus } from '../src/model/contract/messages';
 import { Outbox } from '../src/model/outbox/outbox';
@@ -482,6 +483,7 @@ const sendWithOtherTab = async (
     caller,
     tabs: lone,
     account: '101',
+    textChanges: new TextChanges(),
     mayTry,
     onCommitted: () => undefined,
     onNoLeader: () => undefined,

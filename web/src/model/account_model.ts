@@ -16,9 +16,9 @@ import { Profiles } from './accounts/profiles_and_presence';
 import { ActivityModel } from './activity/activity_model';
 import { StoredPreferences } from './activity/preferences';
 import { ReadState } from './activity/read_state';
-import { changesText } from './activity/activity_events';
 import { disconnectedChannel, type Platform } from './browser/platform';
 import { minPosition, ClusterReader, type LoadResult } from './common/cluster_reader';
+import { changesText, TextChanges } from './common/text_changes';
 import { EventFeed, type FeedHandler } from './connection/event_feed';
 import { TabGroup } from './connection/leader_tab_election';
 import type { App, Peer } from './contract/app';
@@ -28,6 +28,7 @@ import { ConversationRows } from './conversation_rows';
 import { Conversations } from './conversations/conversation_list';
 import { DirectUnreadCounts } from './conversations/direct_unread_counts';
 import { ClusterFiles } from './files/cluster_files';
+import { cachedPageName, updateCachedPage } from './messages/cached_pages';
 import { Drafts } from './messages/drafts';
 import { createMessages } from './messages/edit_react_pin_search';
 import { LinkedMessages } from './messages/linked_messages';
@@ -84,6 +85,7 @@ export class AccountModel implements FeedHandler {
   readonly #tabs: TabGroup;
   readonly #reader: ClusterReader;
   readonly #notifier: Notifier;
+  readonly #textChanges = new TextChanges();
   readonly #timelines = new Set<ConversationTimeline>();
   readonly #lifetime = new AbortController();
   readonly #timers = new Map<List | 'all', ReturnType<typeof setTimeout>>();
@@ -125,6 +127,7 @@ export class AccountModel implements FeedHandler {
     this.#activity = new ActivityModel({ ...shared, readState });
     this.#preferences = new StoredPreferences({
       ...shared,
+      textChanges: this.#textChanges,
       isMuted: (id) => this.#rooms.membership(id)?.muted ?? false,
     });
     this.#typing = new TypingIndicators(
@@ -156,7 +159,7 @@ export class AccountModel implements FeedHandler {
     void this.outbox.start();
     void this.conversations.loadCached().catch(() => undefined);
     void this.unread.loadCached().catch(() => undefined);
-    this.reload(0n);
+    this.#reloadAll(0n);
   }
 
   #createConversations(): Conversations {
@@ -198,7 +201,7 @@ export class AccountModel implements FeedHandler {
       files: this.#files,
       people: this.#profiles,
       rooms: createRooms(caller, this.#reader, this.#rooms, this.#profiles, loadRooms),
-      messages: createMessages(caller, this.#reader, account, isMember, this.#linked),
+      messages: createMessages(caller, this.#reader, account, isMember, this.#linked, this.#textChanges),
       activity: this.#activity,
       preferences: this.#preferences,
       saved: this.#preferences.saved,
@@ -256,6 +259,7 @@ export class AccountModel implements FeedHandler {
       caller,
       tabs: this.#tabs,
       account: account.toString(),
+      textChanges: this.#textChanges,
       mayTry: computed(() => this.feed.mayWrite.value),
       onCommitted: (message) => this.onSent(message),
       onNoLeader: () => this.feed.reportNoLeader(),
@@ -318,6 +322,7 @@ export class AccountModel implements FeedHandler {
       rooms: this.#rooms,
       activity: this.#activity,
       typing: this.#typing,
+      textChanges: this.#textChanges,
       unread: () => this.unread.counts.peek(),
       trayOf: (draftName) => this.#files.trayOf(draftName),
       onClose: (closed) => this.#timelines.delete(closed),
@@ -341,8 +346,7 @@ export class AccountModel implements FeedHandler {
       if (kind === 'message') this.#typing.onMessage(value);
       if (kind === 'personalChange' && value.kind === PersonalChangeKind.HISTORY_IMPORTED) this.#reloadSoon();
       this.#applyErasure(event);
-      if (kind === 'messageChanged' && value.message && changesText(value))
-        this.drafts.onTextChanged(value.message);
+      if (this.#textChanges.apply(event)) this.#updateStoredCopies(event);
     });
     this.#notifier.apply(event);
     const { requestId } = event;
@@ -365,9 +369,15 @@ export class AccountModel implements FeedHandler {
     this.#context.onSessionEnd();
   }
 
+  // The EventFeed calls this method after it has missed events.
+  reload(notBefore: bigint): void {
+    this.#textChanges.reset();
+    this.#reloadAll(notBefore);
+  }
+
   // Reloads all lists, and retries until they are current up to position `notBefore` or later. The first reload also
   // starts the EventFeed, which then delivers the events after the lowest position at which a list was read.
-  reload(notBefore: bigint): void {
+  #reloadAll(notBefore: bigint): void {
     const reload = ++this.#reloads;
     void (async () => {
       for (let failures = 0; reload === this.#reloads && !this.#lifetime.signal.aborted; ++failures) {
@@ -417,6 +427,18 @@ export class AccountModel implements FeedHandler {
     this.#files.onRenamed(oldName, name);
   }
 
+  // Applies an edit or a deletion to the copies of the message's text that survive a reload of the web app. Every tab
+  // does this, because a tab may have stored the earlier text just before it received the event.
+  #updateStoredCopies({ event: { case: kind, value } }: WatchResponse): void {
+    void this.outbox.updateQuotes();
+    // After an erasure, #applyErasure() updates the drafts and has all cached pages deleted.
+    if (kind !== 'messageChanged' || !value.message) return;
+    this.drafts.onTextChanged(value.message);
+    const { store, account } = this.#context;
+    const name = cachedPageName(account, value.message.conversationId);
+    updateCachedPage(store, name, this.#textChanges).catch(ignoreDatabaseError);
+  }
+
   #applyErasure({ event: { case: kind, value } }: WatchResponse): void {
     const areMessagesErased = kind === 'deleted' && value.conversationId !== 0n;
     // If an erased message starts a thread that still has replies, the cluster retracts the message instead
@@ -462,7 +484,7 @@ export class AccountModel implements FeedHandler {
     if (this.#timers.has('all')) return;
     const timer = setTimeout(() => {
       this.#timers.delete('all');
-      this.reload(0n);
+      this.#reloadAll(0n);
     }, kReloadDelay_ms);
     this.#timers.set('all', timer);
   }

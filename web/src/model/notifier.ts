@@ -3,12 +3,13 @@
 import { computed, effect, type ReadonlySignal } from '@preact/signals';
 
 import { ActivityKind, type Message, type WatchResponse } from '../gen/parley/v1/api_pb';
-import { changesText, isLateActivity, repliesTo } from './activity/activity_events';
+import { isLateActivity, repliesTo } from './activity/activity_events';
 import type { ActivityModel } from './activity/activity_model';
 import { isQuietAt, type StoredPreferences } from './activity/preferences';
 import type { NotificationCenter } from './browser/browser_notifications';
 import { dateOf } from './common/cluster_reader';
 import { threadIdOf } from './common/message_versions';
+import { changesText } from './common/text_changes';
 import type { EventFeed } from './connection/event_feed';
 import type { TabGroup } from './connection/leader_tab_election';
 import type { App, ConversationRow } from './contract/app';

@@ -300,6 +300,7 @@ const team: Team = {
     history: refuse,
     pinned: refuse,
     search: refuse,
+    listGeneration: signal(0),
     locate: refuse,
     linked: () => undefined,
   },

@@ -2,15 +2,14 @@
 import {
   ActivityService,
   MemberChange,
-  MessageChange,
   PersonalChangeKind,
   type ActivityItem,
   type Message,
-  type MessageChanged,
   type WatchResponse,
 } from '../../gen/parley/v1/api_pb';
 import { positionAsOf, type ClusterReader } from '../common/cluster_reader';
 import { threadIdOf } from '../common/message_versions';
+import { changesText } from '../common/text_changes';
 import { mentions } from '../rooms/room_unread_counts';
 
 const kMaxKnownThreads = 2_000;
@@ -40,9 +39,6 @@ export function repliesTo(message: Message, account: bigint): boolean {
     quote.messageId !== threadIdOf(message)
   );
 }
-
-export const changesText = ({ change }: MessageChanged): boolean =>
-  change === MessageChange.EDITED || change === MessageChange.RETRACTED;
 
 // Whether the activity item for the message `item` may show the text of `message`. The item shows its own text,
 // the text that it quotes, and the last reply in its thread.

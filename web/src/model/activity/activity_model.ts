@@ -92,7 +92,7 @@ export class ActivityModel implements Activity {
   }
 
   // Reloads all activity lists from a state that is at least as new as `position`. Called by
-  // AccountModel.reload(), for example at the start and after missed events.
+  // AccountModel.#reloadAll(), for example at the start and after missed events.
   restart(position: bigint): void {
     this.#changedAt = position;
     this.#events.reset();

@@ -8,6 +8,7 @@ import { clusterIdOf, positionAsOf, type ClusterReader } from '../common/cluster
 import { toEmptyOutcome, toOutcome } from '../common/outcomes';
 import { Refetcher } from '../common/refetcher';
 import { stableList } from '../common/stable_list';
+import type { TextChanges } from '../common/text_changes';
 import type {
   ListedMessage,
   NotificationLevel,
@@ -52,6 +53,7 @@ export interface PreferencesContext {
   readonly lifetime: AbortSignal;
   readonly isMuted: (conversationId: bigint) => boolean;
   readonly listed: (message: api.Message) => ListedMessage;
+  readonly textChanges: TextChanges;
 }
 
 export class StoredPreferences implements Preferences {
@@ -69,7 +71,7 @@ export class StoredPreferences implements Preferences {
 
   constructor(context: PreferencesContext) {
     this.#context = context;
-    const { caller, reader, store, account, lifetime, listed } = context;
+    const { caller, reader, store, account, lifetime, listed, textChanges } = context;
     const cached = new CachedList(
       store,
       `${account.toString()}.preferences`,
@@ -101,13 +103,21 @@ export class StoredPreferences implements Preferences {
       list: (pageToken) =>
         toOutcome(
           reader.read(methods.listSavedMessages, (stale) => ({ pageToken, stale })),
-          ({ messages, nextPageToken }) => ({ items: messages.map(listed), next: nextPageToken }),
+          ({ messages, nextPageToken, asOf }) => ({
+            items: messages.map((copy) =>
+              textChanges.live(() => {
+                const message = textChanges.message(copy, positionAsOf(asOf));
+                return message && listed(message);
+              }),
+            ),
+            next: nextPageToken,
+          }),
         ),
     };
   }
 
   // Reloads the preferences from a state that is at least as new as `position`. Called by
-  // AccountModel.reload(), for example at the start and after missed events.
+  // AccountModel.#reloadAll(), for example at the start and after missed events.
   restart(position: bigint): void {
     void this.#refetcher.restart(position);
   }

@@ -18,6 +18,11 @@ export interface ListedMessage {
   readonly peer: ConversationRef;
 }
 
+// An entry of the search results, the pins or the saved messages. The signal follows the edits and deletions of every
+// text that the entry shows, and holds undefined once the entry no longer belongs in its list. A view must discard its
+// entries and load them again when `Messages.listGeneration` changes.
+export type LiveHit<T extends ListedMessage> = ReadonlySignal<T | undefined>;
+
 // One entry of the Activity list. If `kind` is 'thread', `message` is the thread's first message, and
 // `message.thread` summarizes the replies.
 export interface ActivityItem extends ListedMessage {
@@ -72,7 +77,7 @@ export interface SavedMessages {
   // changes.
   readonly ids: ReadonlySignal<ReadonlySet<bigint>>;
   set(messageId: bigint, isSaved: boolean): Promise<Outcome>;
-  list(page: string): Promise<Outcome<ListPage<ListedMessage>>>; // Most recently saved first.
+  list(page: string): Promise<Outcome<ListPage<LiveHit<ListedMessage>>>>; // Most recently saved first.
 }
 
 // Which messages of a conversation cause a notification. 'mentions' includes replies and followed threads.

@@ -2,7 +2,7 @@
 // to logout.
 import type { ReadonlySignal } from '@preact/signals';
 
-import type { Activity, ListedMessage, Preferences, SavedMessages } from './activity';
+import type { Activity, ListedMessage, LiveHit, Preferences, SavedMessages } from './activity';
 import type { ListPage, Outcome, Person } from './common';
 import type { Files } from './files';
 import type { ConversationRef, QuotedMessage } from './messages';
@@ -111,8 +111,11 @@ export interface Messages {
   react(id: bigint, emoji: string, isOn: boolean): Promise<Outcome>;
   pin(id: bigint, isOn: boolean): Promise<Outcome>;
   history(id: bigint): Promise<Outcome<MessageHistory>>;
-  pinned(conversationId: bigint, page: string): Promise<Outcome<ListPage<SearchHit>>>;
-  search(query: string, page: string): Promise<Outcome<ListPage<SearchHit>>>;
+  pinned(conversationId: bigint, page: string): Promise<Outcome<ListPage<LiveHit<SearchHit>>>>;
+  search(query: string, page: string): Promise<Outcome<ListPage<LiveHit<SearchHit>>>>;
+  // Increases when the loaded search results, pins and saved messages can no longer be kept up to date, for example
+  // after missed events.
+  readonly listGeneration: ReadonlySignal<number>;
 }
 
 export interface Team {

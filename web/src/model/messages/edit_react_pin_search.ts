@@ -3,10 +3,12 @@
 import { create } from '@bufbuild/protobuf';
 
 import type { FailoverCaller } from '../../api/failover_caller';
-import { MessageSchema, MessageService } from '../../gen/parley/v1/api_pb';
-import { dateOf, type ClusterReader } from '../common/cluster_reader';
+import { MessageSchema, MessageService, type AsOf, type Hit } from '../../gen/parley/v1/api_pb';
+import { dateOf, positionAsOf, type ClusterReader } from '../common/cluster_reader';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
-import type { MessageLocation, Messages } from '../contract/team';
+import type { TextChanges } from '../common/text_changes';
+import type { LiveHit } from '../contract/activity';
+import type { MessageLocation, Messages, SearchHit } from '../contract/team';
 import type { LinkedMessages } from './linked_messages';
 import { messageLister } from './shown_messages';
 
@@ -33,15 +35,34 @@ async function locate(
   };
 }
 
+// Returns a function that converts a search result or a pin into a list entry. A retraction removes the entry, because
+// a retracted message loses its pin and matches no search.
+function hitLister(account: bigint, changes: TextChanges) {
+  const listed = messageLister(account);
+  return ({ message: copy, before, after }: Partial<Hit>, asOf: AsOf | undefined): LiveHit<SearchHit> =>
+    changes.live(() => {
+      const readAt = positionAsOf(asOf);
+      const message = copy && changes.message(copy, readAt);
+      if (!message || message.details?.retracted) return undefined;
+      return {
+        ...listed(message),
+        before: before && changes.quote(before, readAt),
+        after: after && changes.quote(after, readAt),
+      };
+    });
+}
+
 export function createMessages(
   caller: FailoverCaller,
   reader: ClusterReader,
   account: bigint,
   isMember: IsMember,
   linked: LinkedMessages,
+  textChanges: TextChanges,
 ): Messages {
-  const hitOf = messageLister(account);
+  const hitOf = hitLister(account, textChanges);
   return {
+    listGeneration: textChanges.generation,
     locate: (messageId) => toOutcome(locate(caller, account, isMember, messageId), (location) => location),
     linked: (messageId) => linked.get(messageId),
     edit: (messageId, body) =>
@@ -71,11 +92,11 @@ export function createMessages(
           pageToken,
           stale,
         })),
-        (response) =>
+        ({ messages, nextPageToken, asOf }) =>
           // Nodes of older releases ignore pinned_only and list all messages. If the response has a message
           // that is not pinned, it came from such a node, so report no pins.
-          response.messages.every(({ details }) => details?.pinned)
-            ? { items: response.messages.map(hitOf), next: response.nextPageToken }
+          messages.every(({ details }) => details?.pinned)
+            ? { items: messages.map((message) => hitOf({ message }, asOf)), next: nextPageToken }
             : { items: [] },
       ),
     search: (query, pageToken) =>
@@ -87,9 +108,7 @@ export function createMessages(
           utcOffsetMinutes: -new Date().getTimezoneOffset(),
         }),
         (response) => ({
-          items: response.hits.flatMap(({ message, before, after }) =>
-            message ? { ...hitOf(message), before, after } : [],
-          ),
+          items: response.hits.map((hit) => hitOf(hit, response.asOf)),
           next: response.nextPageToken,
           ...(response.incomplete && {
             warning: 'Search is still catching up, so newer messages may be missing. Try again in a moment.',

@@ -4,8 +4,8 @@ import { signal, type Signal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';
 import { MessageService, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
-import { changesText } from '../activity/activity_events';
 import { toOutcome } from '../common/outcomes';
+import { changesText } from '../common/text_changes';
 import type { ListedMessage } from '../contract/activity';
 import { messageLister } from './shown_messages';
 

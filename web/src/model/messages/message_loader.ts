@@ -25,10 +25,12 @@ import {
   type ResponseSource,
 } from '../common/cluster_reader';
 import { errorMessage, toEmptyOutcome } from '../common/outcomes';
+import type { TextChanges } from '../common/text_changes';
 import type { EventHistory } from '../connection/event_feed';
 import { StaleResponseGuard } from '../connection/stale_response_guard';
 import { CachedList } from '../storage/cached_list';
 import type { Store } from '../storage/store';
+import { cachedPageName, withTextChanges } from './cached_pages';
 import { Excerpt } from './excerpt';
 import type { LoadedMessages } from './loaded_messages';
 import { kPageSize, MessageWindow } from './message_window';
@@ -52,6 +54,7 @@ export interface LoaderContext {
   readonly reader: ClusterReader;
   readonly store: Store;
   readonly feed: EventHistory;
+  readonly textChanges: TextChanges;
 }
 
 // What to load, and the steps of loading that depend on the timeline.
@@ -371,7 +374,7 @@ export class MessageLoader {
     if (id === undefined || this.#options.threadId !== undefined || this.#options.isPreview) return undefined;
     return (this.#cached ??= new CachedList(
       this.#context.store,
-      `${this.#context.account.toString()}.c${id.toString()}`,
+      cachedPageName(this.#context.account, id),
       ListMessagesResponseSchema,
       () => ({ messages: this.#messages.mainWindow.peek().all.slice(-kPageSize) }),
     ));
@@ -381,6 +384,8 @@ export class MessageLoader {
     const { mainWindow } = this.#messages;
     const isNeeded = (): boolean => this.loading.peek() === 'first' && mainWindow.peek().all.length === 0;
     const cached = isNeeded() ? await this.#cache?.loadCached() : undefined;
-    if (cached && isNeeded()) mainWindow.value = MessageWindow.of(cached.messages, false);
+    if (!cached || !isNeeded()) return;
+    // An edit or a deletion may have arrived while the page was being read from IndexedDB.
+    mainWindow.value = MessageWindow.of(withTextChanges(cached.messages, this.#context.textChanges), false);
   }
 }

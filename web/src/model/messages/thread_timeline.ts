@@ -11,12 +11,13 @@ import {
   type WatchResponse,
 } from '../../gen/parley/v1/api_pb';
 import { CallError } from '../../api/errors';
-import { changesText, isLateActivity } from '../activity/activity_events';
+import { isLateActivity } from '../activity/activity_events';
 import { markedUnreadBy } from '../activity/read_state';
 import { clusterIdOf, kMaxPosition, positionAsOf, type ResponseSource } from '../common/cluster_reader';
 import { newerCopy, threadIdOf, withQuoteUpdated, withReplyCounted } from '../common/message_versions';
 import { toEmptyOutcome } from '../common/outcomes';
 import { Refetcher, type Fetched } from '../common/refetcher';
+import { changesText } from '../common/text_changes';
 import { StaleResponseGuard } from '../connection/stale_response_guard';
 import type { Peer } from '../contract/app';
 import type { Outcome } from '../contract/common';
@@ -71,7 +72,7 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
     super.close();
   }
 
-  // Reloads the thread's state from `position` or later. Called by AccountModel.reload(). The refetcher
+  // Reloads the thread's state from `position` or later. Called by AccountModel.#reloadAll(). The refetcher
   // normally repeats a load until a response reaches its target, which is the highest position requested so
   // far. After a restore from a backup, the cluster's log may end far below that target. This method
   // therefore resets the target to `position`.

@@ -18,6 +18,7 @@ import { WriteProgress } from '../../api/write_progress';
 import { MessageSchema, MessageService, type Message } from '../../gen/parley/v1/api_pb';
 import { withThread } from '../common/message_versions';
 import { errorMessage } from '../common/outcomes';
+import type { TextChanges } from '../common/text_changes';
 import type { TabGroup } from '../connection/leader_tab_election';
 import { deleteUnsentFile } from '../files/resumable_upload';
 import { ignoreDatabaseError } from '../storage/database';
@@ -53,6 +54,7 @@ export interface OutboxContext {
   readonly caller: FailoverCaller;
   readonly tabs: TabGroup;
   readonly account: string;
+  readonly textChanges: TextChanges;
   // Whether sending is worth trying: the browser is online and the cluster accepts writes.
   readonly mayTry: ReadonlySignal<boolean>;
   // Called with the message when a response confirms that it is committed.
@@ -157,6 +159,24 @@ export class Outbox {
     );
     await this.#changed();
     this.#adding -= 1;
+    // The quoted message may have changed while the files were being prepared or the entry was being saved.
+    await this.updateQuotes();
+  }
+
+  // Applies the edits and deletions of quoted messages to the stored entries, so that a reload of the web app cannot
+  // bring back an earlier text. A send includes only the quoted message's id, so this does not change any request.
+  async updateQuotes(): Promise<void> {
+    if (!this.entries.peek().some(({ replyTo }) => replyTo)) return;
+    const { store, account } = this.#context;
+    const outdated = (await store.list(account)).filter((entry) => this.#withCurrentQuote(entry) !== entry);
+    for (const { sequence } of outdated)
+      await store.update(sequence, (stored) => this.#withCurrentQuote(stored)).catch(ignoreDatabaseError);
+    if (outdated.length > 0) await this.#changed();
+  }
+
+  #withCurrentQuote(entry: OutboxEntry): OutboxEntry {
+    const replyTo = entry.replyTo && this.#context.textChanges.quote(entry.replyTo);
+    return replyTo && replyTo !== entry.replyTo ? { ...entry, replyTo } : entry;
   }
 
   hasUnsaved(): boolean {
@@ -228,7 +248,8 @@ export class Outbox {
       this.keys.set(requestId, key);
       if (files) this.files.set(requestId, files);
     }
-    this.entries.value = entries;
+    // The stored quotes can be outdated, for example while the browser's database is failing.
+    this.entries.value = entries.map((entry) => this.#withCurrentQuote(entry));
   }
 
   #maySend(entry: OutboxEntry): boolean {

@@ -70,6 +70,8 @@ export interface Store {
   update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change>;
   putCached(name: string, bytes: Uint8Array): Promise<void>;
   getCached(name: string): Promise<Uint8Array | undefined>;
+  // Replaces a cached value with the result of `change`. Does nothing if no such value exists.
+  updateCached(name: string, change: (bytes: Uint8Array) => Uint8Array): Promise<void>;
   // Deletes the account's cached data, or only its cached pages of messages. The outbox is kept.
   clearCache(account: string, onlyMessages?: boolean): Promise<void>;
 }
@@ -183,6 +185,20 @@ class DatabaseStore {
     return this.#run<Uint8Array | undefined>('kept', 'readonly', (store) => store.get(name));
   }
 
+  // Uses one transaction to read and write the value, so that the write can neither replace another tab's newer value
+  // nor restore a value that a logout has deleted.
+  updateCached(name: string, change: (bytes: Uint8Array) => Uint8Array): Promise<void> {
+    return this.#database.transact(['kept'], 'readwrite', (transaction) => {
+      const store = transaction.objectStore('kept');
+      const reading = store.get(name) as IDBRequest<Uint8Array | undefined>;
+      reading.onsuccess = () => {
+        const changed = reading.result && change(reading.result);
+        if (changed !== reading.result) store.put(changed, name);
+      };
+      return () => undefined;
+    });
+  }
+
   async clearCache(account: string, onlyMessages?: boolean): Promise<void> {
     const range = IDBKeyRange.bound(...cacheRange(account, onlyMessages));
     await this.#run('kept', 'readwrite', (store) => store.delete(range));
@@ -259,6 +275,10 @@ class FallbackStore implements Store {
     return this.#saved.getCached(name);
   }
 
+  updateCached(name: string, change: (bytes: Uint8Array) => Uint8Array): Promise<void> {
+    return this.#saved.updateCached(name, change);
+  }
+
   clearCache(account: string, onlyMessages?: boolean): Promise<void> {
     return this.#saved.clearCache(account, onlyMessages);
   }
@@ -300,6 +320,11 @@ class MemoryStore implements Store {
   }
   getCached(name: string): Promise<Uint8Array | undefined> {
     return Promise.resolve(this.#bytes.get(name));
+  }
+  updateCached(name: string, change: (bytes: Uint8Array) => Uint8Array): Promise<void> {
+    const bytes = this.#bytes.get(name);
+    if (bytes) this.#bytes.set(name, change(bytes));
+    return Promise.resolve();
   }
   clearCache(account: string, onlyMessages?: boolean): Promise<void> {
     const [first, last] = cacheRange(account, onlyMessages);

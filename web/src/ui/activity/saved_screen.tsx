@@ -1,7 +1,7 @@
 // The Saved screen: the messages that the user has saved for later.
 import { IconButton } from '../controls/form_controls';
 import { CloseIcon } from '../controls/icons';
-import { PagedList } from '../controls/paged_list';
+import { HitList } from '../search/hit_list';
 import { HitRow } from '../search/hit_row';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
@@ -19,7 +19,7 @@ export function SavedScreen() {
     <section class="main-pane screen" aria-label="Saved">
       <ScreenHeader title="Saved" subtitle="Only you can see this list" />
       <div class="screen-body">
-        <PagedList
+        <HitList
           loadPage={(page) => saved.list(page)}
           deps={[[...ids].join()]}
           emptyText="Nothing is saved yet. Choose “Save for later” in a message's menu to keep it here."

@@ -8,11 +8,12 @@ interface PagedListProps<T> {
   readonly loadPage: (page: string) => Promise<Outcome<ListPage<T>>>;
   readonly deps: readonly unknown[]; // The list is reloaded from its first page when one of these changes.
   readonly emptyText: string;
+  readonly isShown?: (item: T) => boolean; // By default, every loaded item is shown.
   readonly row: (item: T) => ComponentChildren;
   readonly footer?: (items: readonly T[]) => ComponentChildren;
 }
 
-export function PagedList<T>({ loadPage, deps, emptyText, row, footer }: PagedListProps<T>) {
+export function PagedList<T>({ loadPage, deps, emptyText, isShown, row, footer }: PagedListProps<T>) {
   const [list, setList] = useState<ListPage<T> & { readonly problem?: string }>();
   const loads = useRef(0);
   const load = (before: ListPage<T>): void => {
@@ -32,6 +33,7 @@ export function PagedList<T>({ loadPage, deps, emptyText, row, footer }: PagedLi
     load({ items: [] });
   }, deps);
   if (list === undefined) return <p>Loading…</p>;
+  const items = isShown ? list.items.filter(isShown) : list.items;
   const more = list.problem !== undefined ? 'Try again' : list.next ? 'Show more' : undefined;
   return (
     <>
@@ -40,14 +42,14 @@ export function PagedList<T>({ loadPage, deps, emptyText, row, footer }: PagedLi
           {list.warning}
         </div>
       )}
-      {list.items.length > 0 ? (
-        <ul class="entries">{list.items.map(row)}</ul>
+      {items.length > 0 ? (
+        <ul class="entries">{items.map(row)}</ul>
       ) : (
         more === undefined && <p>{emptyText}</p>
       )}
       <ErrorNotice text={list.problem} />
       {more !== undefined && <SmallButton click={() => load(list)}>{more}</SmallButton>}
-      {footer?.(list.items)}
+      {footer?.(items)}
     </>
   );
 }

@@ -1,8 +1,8 @@
 // The dialog that lists a conversation's pinned messages.
 import { Dialog } from '../controls/dialog';
-import { PagedList } from '../controls/paged_list';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { HitList } from './hit_list';
 import { HitRow } from './hit_row';
 
 export function Pins({ conversationId }: { readonly conversationId: bigint }) {
@@ -16,7 +16,7 @@ export function Pins({ conversationId }: { readonly conversationId: bigint }) {
       }}
     >
       <div class="dialog-body">
-        <PagedList
+        <HitList
           loadPage={(page) => messages.pinned(conversationId, page)}
           deps={[conversationId]}
           emptyText="No pinned messages yet. Choose “Pin” in a message's ⋯ menu to pin it for everyone here."

@@ -5,9 +5,9 @@ import { useRoomTitle } from '../controls/avatar';
 import { IconButton } from '../controls/form_controls';
 import { CloseIcon, SearchIcon } from '../controls/icons';
 import { isComposingInput } from '../controls/keyboard';
-import { PagedList } from '../controls/paged_list';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { HitList } from './hit_list';
 import { HitRow } from './hit_row';
 
 const kHints = [
@@ -58,7 +58,7 @@ function Results({ query }: { readonly query: string }) {
   const { messages } = useTeam();
   const [currentKey, setCurrentKey] = useState<string>();
   return (
-    <PagedList
+    <HitList
       loadPage={(page) => messages.search(query, page)}
       deps={[query]}
       emptyText="No results. Search matches whole words. Add * to match the start of a word."

@@ -1,0 +1,107 @@
+// Remembers the edits and deletions that this tab has received, and applies them to copies of messages that no
+// timeline keeps up to date: search results, pins, saved messages, the quotes in the outbox, and cached pages.
+//
+// The changes are remembered, and not only passed on, because a copy can arrive after the event that outdates it. For
+// example, a node may read a search result before a deletion, and its response may arrive after the deletion's event.
+import { batch, computed, signal, type ReadonlySignal } from '@preact/signals';
+
+import {
+  MessageChange,
+  type Message,
+  type MessageChanged,
+  type WatchResponse,
+} from '../../gen/parley/v1/api_pb';
+import type { QuotedMessage } from '../contract/messages';
+import { newerCopy, quoteOf } from './message_versions';
+
+export const kMaxTextChanges = 10_000;
+
+export const changesText = ({ change }: MessageChanged): boolean =>
+  change === MessageChange.EDITED || change === MessageChange.RETRACTED;
+
+interface TextChange {
+  readonly position: bigint;
+  readonly message?: Message; // The message after the change. Absent if the user can no longer see the message.
+}
+
+// In the methods below, `readAt` is the log position at which a node read the copy. Changes up to that position are
+// skipped, because the stream can lag behind that node, and an earlier edit must not bring back an earlier text.
+// The methods return the same object if the copy is up to date.
+export class TextChanges {
+  // Increases whenever the remembered changes cannot bring the existing copies up to date. Open lists must then be
+  // loaded again.
+  readonly generation = signal(0);
+  readonly #latest = new Map<bigint, TextChange>(); // The latest change of each message, by message id.
+  readonly #revision = signal(0); // Increases whenever a change is added to `#latest`.
+
+  // Must be called with every event. Returns whether the event has edited or deleted a message.
+  apply({ event: { case: kind, value }, position }: WatchResponse): boolean {
+    // These two events remove messages without listing them.
+    if (kind === 'accountGone' || (kind === 'roomChanged' && value.roomDeleted)) this.generation.value += 1;
+    if (kind === 'deleted') this.#record(value.messageIds, { position });
+    else if (kind === 'messageChanged' && value.message && changesText(value))
+      this.#record([value.message.id], { position, message: value.message });
+    else return false;
+    return true;
+  }
+
+  // Forgets all changes. Must be called after missed events, because a missed change may have replaced a remembered
+  // one, and because a cluster that was restored from a backup reuses message ids.
+  reset(): void {
+    this.#latest.clear();
+    this.generation.value += 1;
+  }
+
+  // Returns a signal with the result of `build`, which runs again after each change. `build` should call the two
+  // methods below.
+  live<T>(build: () => T): ReadonlySignal<T> {
+    return computed(() => {
+      void this.#revision.value;
+      return build();
+    });
+  }
+
+  // Updates the message's own text, the text that it quotes, and the last reply in its thread. Returns undefined if
+  // the user can no longer see the message.
+  message(copy: Message, readAt = 0n): Message | undefined {
+    const change = this.#changeOf(copy.id, readAt);
+    const message = change ? change.message && newerCopy(copy, change.message) : copy;
+    if (!message?.details) return message;
+    const { details } = message;
+    const { replyTo, thread } = details;
+    const quote = replyTo && this.quote(replyTo, readAt);
+    const lastReply = thread?.lastReply && this.quote(thread.lastReply, readAt);
+    if (quote === replyTo && lastReply === thread?.lastReply) return message;
+    return {
+      ...message,
+      details: {
+        ...details,
+        ...(quote && { replyTo: quote }),
+        ...(thread && lastReply && { thread: { ...thread, lastReply } }),
+      },
+    };
+  }
+
+  // If the user can no longer see the quoted message, the result has neither a sender nor a text, like the quote that
+  // a node would return.
+  quote<T extends QuotedMessage>(copy: T, readAt = 0n): T {
+    const change = this.#changeOf(copy.messageId, readAt);
+    if (!change || copy.sender === '') return copy;
+    if (!change.message) return { ...copy, sender: '', senderId: 0n, text: '' };
+    const { text } = quoteOf(change.message);
+    return text === copy.text ? copy : { ...copy, text };
+  }
+
+  #changeOf(messageId: bigint, readAt: bigint): TextChange | undefined {
+    const change = this.#latest.get(messageId);
+    return change && change.position > readAt ? change : undefined;
+  }
+
+  #record(messageIds: readonly bigint[], change: TextChange): void {
+    batch(() => {
+      if (this.#latest.size >= kMaxTextChanges) this.reset();
+      for (const id of messageIds) this.#latest.set(id, change);
+      this.#revision.value += 1;
+    });
+  }
+}

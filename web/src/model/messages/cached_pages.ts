@@ -1,0 +1,24 @@
+// The newest page of each opened conversation is cached in IndexedDB. A timeline rewrites its page only while it is
+// open, so the functions here apply edits and deletions to a page without a timeline.
+import { fromBinary, toBinary } from '@bufbuild/protobuf';
+
+import { ListMessagesResponseSchema, type Message } from '../../gen/parley/v1/api_pb';
+import type { TextChanges } from '../common/text_changes';
+import type { Store } from '../storage/store';
+
+export const cachedPageName = (account: bigint, conversationId: bigint): string =>
+  `${account.toString()}.c${conversationId.toString()}`;
+
+export const withTextChanges = (messages: readonly Message[], changes: TextChanges): Message[] =>
+  messages.flatMap((message) => changes.message(message) ?? []);
+
+export function updateCachedPage(store: Store, name: string, changes: TextChanges): Promise<void> {
+  return store.updateCached(name, (bytes) => {
+    const page = fromBinary(ListMessagesResponseSchema, bytes);
+    if (page.messages.every((message) => changes.message(message) === message)) return bytes;
+    return toBinary(ListMessagesResponseSchema, {
+      ...page,
+      messages: withTextChanges(page.messages, changes),
+    });
+  });
+}
