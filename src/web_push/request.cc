@@ -12,8 +12,7 @@ constexpr std::chrono::seconds kMinTimeToLive{1};
 constexpr std::chrono::seconds kMaxTimeToLive = std::chrono::days(28);
 constexpr std::chrono::seconds kPushTimeout{10};
 // The maximum size of a response's body. Parley never uses the body, but this limit leaves space for the
-// error page of a proxy. A body that exceeds the limit makes the request fail, unless the caller sets
-// `discards_large_response`.
+// error page of a proxy. A longer body is discarded, and does not make the request fail.
 constexpr std::size_t kMaxPushResponseBytes = std::size_t{64} << 10;
 
 std::string urgency_header(Urgency urgency) {
@@ -54,7 +53,8 @@ std::expected<outbound::Request, std::string> build_request(const Subscription& 
                   {"Urgency", urgency_header(options.urgency)}},
       .body = encrypt(subscription, *payload),
       .timeout = kPushTimeout,
-      .max_response_bytes = kMaxPushResponseBytes};
+      .max_response_bytes = kMaxPushResponseBytes,
+      .discards_large_response = true};
 }
 
 }  // namespace parley::web_push

@@ -64,7 +64,10 @@ outbound::Request make_request(const Call& call, std::span<const SigningSecret> 
                       {"webhook-signature", signatures}},
           .body = call.json_body,
           .timeout = kCallTimeout,
-          .max_response_bytes = kMaxPayloadBytes};
+          .max_response_bytes = kMaxPayloadBytes,
+          // Discard a response body that is too long, instead of failing the request. A failure would be
+          // retried, and would repeat a call that the receiver has already accepted.
+          .discards_large_response = true};
 }
 
 Outcome classify(const outbound::Result& result, std::int64_t now_unix_s) {

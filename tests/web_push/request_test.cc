@@ -38,6 +38,10 @@ TEST_F(PushRequest, PostsAnEncryptedBodyUnderTheAddressRules) {
   EXPECT_FALSE(request.body.contains(notification_.title));
 }
 
+TEST_F(PushRequest, DiscardsAResponseBodyThatIsTooLong) {
+  EXPECT_TRUE(build().value().discards_large_response);
+}
+
 TEST_F(PushRequest, KeepsTheTimeToLiveWithinItsLimits) {
   const std::vector<std::pair<int, std::string>> cases = {
       {-5, "1"}, {0, "1"}, {60, "60"}, {99'999'999, "2419200"}};

@@ -47,6 +47,7 @@ TEST(OutgoingWebhook, BuildsASignedRequestUnderTheAddressRules) {
   EXPECT_EQ(request.url, call.url);
   EXPECT_EQ(request.source, outbound::UrlSource::api);
   EXPECT_EQ(request.body, call.json_body);
+  EXPECT_TRUE(request.discards_large_response);
   EXPECT_EQ(request.headers, (outbound::Headers{{"content-type", "application/json"},
                                                 {"webhook-id", id},
                                                 {"webhook-timestamp", "1800000000"},

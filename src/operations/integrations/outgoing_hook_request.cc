@@ -53,12 +53,8 @@ outbound::Request make_call_request(const chat::DueCall& call, const base::Clust
   const webhooks::CallId id{
       .cluster = cluster, .hook = call.hook.id.value(), .position = base::Position(call.message.id.value())};
   const std::array secrets{keys.signing_secret(call.hook.secret)};
-  outbound::Request request = webhooks::make_request(
-      {.id = id, .url = call.hook.url, .json_body = call_body(call)}, secrets, now_unix_s);
-  // Discard a response body that is too long, instead of failing the request. A failure would be retried, and
-  // would repeat a call that the receiver has already accepted.
-  request.discards_large_response = true;
-  return request;
+  return webhooks::make_request({.id = id, .url = call.hook.url, .json_body = call_body(call)}, secrets,
+                                now_unix_s);
 }
 
 bool may_be_caused_by_message(unsigned http_status) {

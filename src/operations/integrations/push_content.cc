@@ -102,12 +102,7 @@ std::expected<outbound::Request, std::string> make_push_request(const chat::Push
   if (!subscription) {
     return std::unexpected(subscription.error().message);
   }
-  auto request =
-      web_push::build_request(*subscription, notification, keys.push_signer(), now_unix_s, options);
-  if (request) {
-    request->discards_large_response = true;
-  }
-  return request;
+  return web_push::build_request(*subscription, notification, keys.push_signer(), now_unix_s, options);
 }
 
 }  // namespace parley::operations
