@@ -64,7 +64,7 @@ CommandResult CommandExecutor::apply(const LockForImport& command) {
     if (target && target->is_locked) {
       return result;
     }
-    if (!target || target->is_in_use || target->lock_version != command.lock_version ||
+    if (!target || target->is_closed_to_imports || target->lock_version != command.lock_version ||
         (target->is_public && command.by_invitation)) {
       return refuse(Verdict::import_conflict);
     }

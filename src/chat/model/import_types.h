@@ -62,10 +62,9 @@ struct ImportTarget {
   ConversationId id;
   bool is_public = false;
   bool hides_past = false;
-  // True if the conversation is closed to imports, for one of two reasons:
-  // - It has a message that was not imported.
-  // - It is a private room or group that all members have left. Despite its name, the field covers this case.
-  bool is_in_use = false;
+  // True if the conversation has a message that was not imported, or if it is a private room or group that
+  // all members have left. The API calls this field `is_in_use`.
+  bool is_closed_to_imports = false;
   std::int64_t newest_message_unix_ms = 0;
   // The position at which an import last locked or unlocked the conversation. None if no import ever did.
   Position lock_version;
@@ -75,7 +74,7 @@ struct ImportTarget {
   // the source room and this room may have different members. To keep the wrong people from reading the
   // history, both rooms must be public, and neither may hide its past.
   [[nodiscard]] bool can_be_taken_over(bool is_room, bool is_history_public) const {
-    return !is_in_use && lock_version.is_none() &&
+    return !is_closed_to_imports && lock_version.is_none() &&
            (!is_room || (is_history_public && is_public && !hides_past));
   }
 };

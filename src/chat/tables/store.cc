@@ -64,7 +64,7 @@ std::optional<ImportTarget> Store::import_target(const ConversationSelector& sel
   return ImportTarget{.id = id,
                       .is_public = room && !room->by_invitation,
                       .hides_past = room && room->hides_past,
-                      .is_in_use = (newest && !newest->is_imported()) || rooms.is_abandoned(id),
+                      .is_closed_to_imports = (newest && !newest->is_imported()) || rooms.is_abandoned(id),
                       .newest_message_unix_ms = newest ? newest->sent_at_unix_ms : 0,
                       .lock_version = lock.version,
                       .is_locked = lock.is_locked};

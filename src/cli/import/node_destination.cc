@@ -129,7 +129,7 @@ importer::Result<std::optional<chat::ImportTarget>> NodeDestination::find_target
   return chat::ImportTarget{.id = chat::ConversationId(response->conversation_id()),
                             .is_public = response->is_public(),
                             .hides_past = response->hides_past(),
-                            .is_in_use = response->is_in_use(),
+                            .is_closed_to_imports = response->is_in_use(),
                             .newest_message_unix_ms = response->newest_message_unix_ms(),
                             .lock_version = chat::Position(response->lock_version()),
                             .is_locked = response->is_locked()};

@@ -55,10 +55,10 @@ Status MemberWriter::write(const Placement::Part& part) {
   // - The room has no message that is newer than the newest one in this export. A newer message comes from a
   //   newer export, or was written in Parley after the import.
   // - The room's import is unfinished. That is always so for a locked room. For an unlocked room, it is so
-  //   only if the room is not in use (see ImportTarget) and none of the exported members has been added yet.
+  //   only if the room is not closed to imports and none of the exported members has been added yet.
   const bool has_newer_messages = part.target.newest_message_unix_ms > newest_message_unix_ms_;
   const bool is_unfinished =
-      part.target.is_locked || (!part.target.is_in_use && people->size() == current.size());
+      part.target.is_locked || (!part.target.is_closed_to_imports && people->size() == current.size());
   if ((has_newer_messages || !is_unfinished) && (!part.target.is_public || part.target.hides_past)) {
     for (const PersonId person : *people) {
       context_.report.add(Reason::members_not_added,

@@ -84,10 +84,9 @@ Status Placement::load() {
       context_.report.add(Reason::changed_since_import, "the name, topic or settings of " + title_);
     }
     // The target is missing if the room, or both accounts of a direct conversation, were deleted. The
-    // importer must not add messages to such a part. It never adds messages to a conversation that is in use,
-    // so set `is_in_use` to get the same effect.
-    parts_.push_back(
-        {target->value_or(chat::ImportTarget{.id = id, .is_in_use = true}), number, item->is_erased});
+    // importer must not add messages to such a part, so mark the part as closed to imports.
+    parts_.push_back({target->value_or(chat::ImportTarget{.id = id, .is_closed_to_imports = true}), number,
+                      item->is_erased});
   }
 }
 
@@ -118,7 +117,7 @@ Result<bool> Placement::continue_last_part(const Message& first_new) {
   // sorted by that number, so their times may be out of order.
   const bool is_older =
       first_new.sequence == 0 && first_new.sent_at_unix_us / 1'000 < target.newest_message_unix_ms;
-  if (target.is_in_use || is_older || (target.is_public && command.by_invitation)) {
+  if (target.is_closed_to_imports || is_older || (target.is_public && command.by_invitation)) {
     return false;
   }
   // Someone who has left a private channel must not receive its later messages.

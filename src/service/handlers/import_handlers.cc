@@ -149,7 +149,7 @@ void get_import_target(const CallPtr<v1::GetImportTargetRequest, v1::GetImportTa
     response.set_conversation_id(target.id.value());
     response.set_is_public(target.is_public);
     response.set_hides_past(target.hides_past);
-    response.set_is_in_use(target.is_in_use);
+    response.set_is_in_use(target.is_closed_to_imports);
     response.set_newest_message_unix_ms(target.newest_message_unix_ms);
     response.set_lock_version(target.lock_version.value());
     response.set_is_locked(target.is_locked);
