@@ -1,8 +1,21 @@
 # npm builds the web app in web/, and the resulting files are embedded in the program.
+#
+# CMake runs again whenever the result of a glob changes. The first build generates code in web/src/gen, which must not
+# make CMake run again in the second build. So that folder is created now, and no glob looks inside it.
+set(parley_generated_web_folder ${PROJECT_SOURCE_DIR}/web/src/gen)
+file(MAKE_DIRECTORY ${parley_generated_web_folder})
+file(GLOB parley_web_app_paths CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/web/src/*)
+list(REMOVE_ITEM parley_web_app_paths ${parley_generated_web_folder})
 file(GLOB_RECURSE parley_web_app_sources CONFIGURE_DEPENDS
-  ${PROJECT_SOURCE_DIR}/web/src/*.ts ${PROJECT_SOURCE_DIR}/web/src/*.tsx ${PROJECT_SOURCE_DIR}/web/src/*.css
   ${PROJECT_SOURCE_DIR}/web/public/* ${PROJECT_SOURCE_DIR}/web/tools/*)
-list(FILTER parley_web_app_sources EXCLUDE REGEX "/web/src/gen/")
+foreach(path IN LISTS parley_web_app_paths)
+  if(IS_DIRECTORY ${path})
+    file(GLOB_RECURSE folder_sources CONFIGURE_DEPENDS ${path}/*.ts ${path}/*.tsx ${path}/*.css)
+    list(APPEND parley_web_app_sources ${folder_sources})
+  elseif(path MATCHES "\\.(ts|tsx|css)$")
+    list(APPEND parley_web_app_sources ${path})
+  endif()
+endforeach()
 set(parley_web_app_dist ${PROJECT_SOURCE_DIR}/build/web/dist)
 add_custom_command(
   OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/web_app.built
