@@ -242,9 +242,9 @@ void stop_tasks_or_exit(operations::Operations& tasks, int exit_code) {
   stopped.set_value();
 }
 
-// Serves clients until the node stops, and returns whether the process must restart itself. Shutdown goes
-// from the outside in: first the background tasks and client calls end, then the replica stops, then the peer
-// connections close.
+// Serves clients until the node stops, and returns whether the process must restart itself. At shutdown,
+// the background tasks and client calls end first, because they use the replica. The replica stops next. The
+// peer connections close last, because the replica uses them.
 bool serve(const Options& options, const Network& network, node::Replica& replica,
            MembershipRecorder& recorder) {
   operations::Operations tasks(replica, network.certificates.certificate_manager(),

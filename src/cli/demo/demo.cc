@@ -484,7 +484,7 @@ ExitCode run_demo(const DemoOptions& options) {
     return ExitCode::usage;
   }
   if (!options.json) {
-    cli::print_line(fmt::format("page {}  data {}", (*cluster)->web_app_url(1), folder->path().string()));
+    cli::print_line(fmt::format("web app {}  data {}", (*cluster)->web_app_url(1), folder->path().string()));
   }
   Demo demo(options, signals, **cluster, std::move(script));
   const ExitCode code = demo.run();
