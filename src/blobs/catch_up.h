@@ -29,10 +29,12 @@ class CatchUp {
   void on_peers_answered();
 
   [[nodiscard]] bool is_behind() const;
-  // If is_behind() is true, makes it stay true until `round` has finished, and returns true. `round` is a
-  // scrubber round that a peer has requested. Rule 22 requires that either that peer or this node stays
-  // unready until the round ends. After a result of true, this node stays unready, so the peer need not wait
-  // for the round.
+  // `round` is a scrubber round that this node runs at a peer's request. If is_behind() is true, this method
+  // keeps it true until `round` has finished, and returns true. Otherwise the method returns false.
+  //
+  // A peer that is catching up may hold the only copy of a blob, so the two nodes must not both report ready
+  // before the round ends (rule 22). A result of true means that this node stays unready, so the peer need
+  // not wait for the round.
   [[nodiscard]] bool stay_behind_until(RoundNumber round);
 
  private:

@@ -116,8 +116,8 @@ class HistorySoak : public ::testing::Test {
                       : below(2) == 0 ? MembershipChange::disk_lost
                                       : MembershipChange::removed_and_joined;
     // The first two nodes in `nodes` get this round's faults. In a round with a membership change, move node
-    // 1 to the end, because admin operations and joining nodes must be able to reach it. Only nodes 4 and 5,
-    // which are not initial nodes, are ever removed.
+    // 1 to the end, because admin operations and joining nodes must be able to reach it. In a round with a
+    // removal, move node 4 or 5 to the front, because the test never removes one of the initial nodes.
     if (kind != MembershipChange::none) {
       std::ranges::iter_swap(std::ranges::find(nodes, 1), nodes.end() - 1);
     }

@@ -1,8 +1,9 @@
 // EventLoop is the network thread: Asio's event loop, which serves all connections and also runs consensus.
 //
 // So that no client can delay heartbeats, a client's requests are not processed directly in a socket's
-// handler. That work is queued with post_for() and runs in short slices. Each iteration handles the ready
-// sockets and timers, one slice of requests, the core loop, and one slice of streams.
+// handler. Work for clients is queued with post_for() and runs in short time slices. There is one queue for
+// requests, and one for the output of streams such as watches (see TaskKind). Each iteration handles the
+// ready sockets and timers, one slice of the request queue, the core loop, and one slice of the stream queue.
 //
 // Calls that are in progress share ownership of the loop. Any thread may post, and tasks that are posted
 // together cost one wake-up.

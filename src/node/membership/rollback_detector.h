@@ -10,8 +10,9 @@
 //
 // Each member has two positions: a durable position (raft::DurablePositions) and a committed position
 // (raft::CommittedPositions). Messages and the log carry both kinds in one list, so a member can appear in
-// that list twice: first with its durable position, and then with its committed position. Releases without
-// committed positions keep only the higher of the two values, which is the durable position.
+// that list twice: first with its durable position, and then with its committed position. An older release
+// that does not know committed positions keeps only the higher of the two values, which is the durable
+// position.
 //
 // Passive. Used only on the core thread.
 #pragma once

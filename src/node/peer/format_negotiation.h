@@ -1,8 +1,11 @@
-// FormatNegotiation finds the newest command type that all members support. That type shows which state
-// formats they all support. This matters during a rolling upgrade or downgrade, because a node stops if the
-// log contains a command that its release does not know. The class also checks whether all members support a
-// given version of the peer protocol. It takes each member's versions from that member's last Hello, even
-// while the member is offline.
+// FormatNegotiation finds the newest command type that all members support. Command types are numbered, and
+// new state formats come with new command types, so the number also shows which state formats all members
+// support. This matters during a rolling upgrade or downgrade, because a node stops if the log contains a
+// command that its release does not know.
+//
+// The class also checks whether all members support a given version of the peer protocol. It takes each
+// member's newest command type and protocol version from that member's last Hello, even while the member is
+// offline.
 //
 // Passive. Used only on the core thread.
 #pragma once

@@ -97,10 +97,10 @@ Step due_step(const State& state, const Situation& situation) {
   if (state.directory_url != situation.settings.directory_url) {
     return Step::switch_server;
   }
-  // Stop using an ACME account whose key is exposed. This step also discards the current order, so first
-  // complete an order that may have been finalized. The server may have issued that order's certificate
-  // already, and the certificate's key is exposed too. The cluster can revoke the certificate only if it has
-  // downloaded it.
+  // Retire an ACME account whose key is exposed, but not while the current order may have been finalized.
+  // The server may already have issued a certificate for such an order. That certificate's key is exposed
+  // too, so the cluster must download the certificate to be able to revoke it. Retiring the account would
+  // discard the order and prevent the download.
   if (!state.account.key_pem.empty() && state.account.generation != situation.generation &&
       state.order.key_pem.empty()) {
     return Step::retire_account;

@@ -21,7 +21,8 @@ class FileChecker {
 
   // Called when a node has acknowledged the upload of `chunk` to a client. `voters` are the voters in that
   // node's configuration during the upload. The log entry at `position` marks the chunk as stored. Checks
-  // that `voters` belong to the configuration that was current at `position`, or to a later one.
+  // that `voters` are exactly the voters of the configuration that was current at `position`, or of a later
+  // one. Otherwise the node has acknowledged the upload based on a majority of an outdated set of voters.
   void on_acknowledged(const blobs::Blob& chunk, const Voters& voters, base::Position position);
   // A client is about to delete the only file with this chunk.
   void on_deleting(const blobs::Blob& chunk) { acknowledged_.erase(chunk.hash); }
