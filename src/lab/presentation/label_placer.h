@@ -11,8 +11,8 @@
 namespace parley::lab {
 
 // Chooses the positions of a diagram's labels and arrow ends. The caller places these items in the order of
-// their events. Time runs down the diagram, so each item lies below or beside the earlier items, and never
-// more than one pixel above them.
+// their events. Time runs down the diagram, so each item lies below the earlier items or at the same height.
+// As the only exception, an item may lie one pixel higher than an earlier item.
 class LabelPlacer {
  public:
   // Centers a label on `lane`, the vertical line of one node, as far as the diagram's edges allow.

@@ -3,9 +3,9 @@
 // delete_unused_objects().
 //
 // A move of the files back to the nodes ends with the phase `emptying`. The nodes then have all chunks, so
-// even the objects of existing files count as unused. Each object's name contains a log position. In this
-// phase, an object may be deleted as soon as this node has applied the log up to that position. The deletion
-// is safe even if the files are later moved to the store again; is_unused() in the .cc file explains why.
+// even the objects of existing files count as unused. During `emptying`, an object may be deleted as soon as
+// this node has applied the log up to the position that the object's name contains. The deletion is safe even
+// if the files are later moved to the store again; is_unused() in the .cc file explains why.
 //
 // In any phase, the deletion waits in two cases:
 // - A member may be making a backup, which could still need the objects.

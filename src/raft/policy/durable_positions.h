@@ -18,8 +18,9 @@ namespace parley::raft {
 // This is known because the member led that term, or acknowledged the entries to that term's leader.
 //
 // While the member stays in `term`, its log never ends before `index`. In a later term the log may be
-// shorter, because a new leader can overwrite uncommitted entries. The new entries may even be from earlier
-// terms than the overwritten ones, so the term of the log's last entry can decrease too.
+// shorter, because a new leader can overwrite uncommitted entries with entries from its own log. Those
+// replacements may even have been created in earlier terms than the overwritten entries, so the term of the
+// member's last entry can decrease too.
 struct DurablePosition {
   Member member;
   Term term;

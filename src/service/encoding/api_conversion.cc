@@ -91,8 +91,8 @@ void fill_details(const chat::MessageDetails& details, chat::AccountId viewer, v
 
 // Returns true if `viewer` cannot see the message that `quote` shows. In a room, such a message lies before
 // the part of the history that `viewer` may read. In a direct conversation, `quote.hidden_from` lists the
-// accounts that cannot see the message. All recipients share one `event`, which includes the quote. The quote
-// is therefore hidden only when the event is converted for a particular viewer.
+// accounts that cannot see the message. All recipients share one `event`, so the quote cannot be removed from
+// the event itself. Instead, the conversion of the event for a particular viewer hides the quote.
 bool is_hidden(const chat::Event& event, const chat::Quote& quote, chat::AccountId viewer) {
   if (event.room_members) {
     return !quote.id.is_none() && quote.id <= find_room_member(event.room_members, viewer)->visible_after;

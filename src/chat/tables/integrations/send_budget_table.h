@@ -19,9 +19,10 @@ using BudgetOwner = base::StrongId<struct BudgetOwnerTag>;
 
 struct SendBudget {
   BudgetOwner owner;
-  // The number of credits in the token bucket at the time `at_ms`. One write costs 60,000 credits, because a
-  // minute has 60,000 milliseconds. The bucket thus gains exactly RateLimit::per_minute credits in each
-  // millisecond, and no rounding is needed.
+  // The number of credits in the token bucket at the time `at_ms`. The bucket refills at a rate of
+  // RateLimit::per_minute writes per minute. One write costs 60,000 credits, and a minute has 60,000
+  // milliseconds. The bucket thus gains exactly `per_minute` credits in each millisecond, so no rounding is
+  // needed.
   std::int64_t credit = 0;
   std::int64_t at_ms = 0;
 };
