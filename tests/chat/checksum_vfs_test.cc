@@ -53,9 +53,9 @@ class ChecksumVfsTest : public ::testing::Test {
     database.exec("PRAGMA wal_checkpoint(PASSIVE)");
   }
   // Flips one bit in every page of the database. The first page is skipped, because it holds the file header,
-  // which SQLite needs to open the database. The bit is in byte 7, the page's count of fragmented bytes. That
-  // byte is chosen because it is never in the page's unallocated space, where a flip could go unreported:
-  // ChecksumVfs also accepts a page that matches its checksum once that space is zeroed.
+  // which SQLite needs to open the database. A flip in a page's unallocated space could go unreported,
+  // because ChecksumVfs also accepts a page if zeroing that space makes the checksum match. The flipped bit
+  // is therefore in byte 7 (the page's count of fragmented bytes), which is never unallocated.
   void flip_bits() const {
     std::fstream file(options_.path, std::ios::in | std::ios::out | std::ios::binary);
     const auto size = static_cast<std::streamoff>(std::filesystem::file_size(options_.path));
