@@ -60,9 +60,9 @@ std::optional<Message> visible_message(Store& store, AccountId caller, MessageId
   return to_message(store, *std::move(row), caller);
 }
 
-// Returns a placeholder for a thread's first message that the member cannot see, because the room hides its
-// past. The placeholder's time and summary come only from the replies that the member can see. Returns
-// nullopt if there are no such replies.
+// Returns a placeholder for the first message of a thread. A member needs the placeholder if the thread began
+// before the member joined, and the room hides earlier messages from new members. The placeholder's time and
+// summary come only from the replies that the member can see. Returns nullopt if there are no such replies.
 std::optional<Message> first_message_placeholder(Store& store, const RoomMembership& member,
                                                  MessageId thread) {
   const auto replies =

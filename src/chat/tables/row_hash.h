@@ -134,9 +134,9 @@ class RowHash {
   }
   [[nodiscard]] std::uint64_t value() const { return mix(state_ ^ kMix3, kMix1) + lane_hash_; }
 
-  // The lane's contribution to the hash of a message row. It is a separate summand because a direct
-  // message changes its lane, for example when it is read. The effect of such a change on the state hash can
-  // then be computed without reading the row.
+  // The lane's contribution to the hash of a message row. It is a separate summand because a direct message
+  // can move to another lane, for example when the recipient marks the message as read. The effect of such a
+  // move on the state hash can then be computed without loading the row.
   [[nodiscard]] static std::uint64_t hash_of_lane(std::int64_t message, std::int64_t lane) {
     return mix(mix(static_cast<std::uint64_t>(message) ^ kMix1, kMix3) ^ kMix2,
                static_cast<std::uint64_t>(lane) ^ kMix3);

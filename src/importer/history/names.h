@@ -12,9 +12,9 @@ namespace parley::importer {
 // Replaces each run of white space and control characters with one space, and trims the result.
 [[nodiscard]] std::string to_one_line(std::string_view text);
 
-// Converts to lower case and removes accents. Other characters that an account name cannot have are dropped
-// at the start and the end, and each run of them elsewhere becomes one "-". The result may be empty or too
-// long.
+// Converts `text` to lower case and removes accents. The text may then still contain characters that are not
+// allowed in an account name. These characters are dropped at the start and the end. Elsewhere, each run of
+// such characters becomes one "-". The result may be empty or too long.
 [[nodiscard]] std::string to_account_characters(std::string_view text);
 
 // Slack and Mattermost describe a channel with two texts, which this function combines into one topic.
