@@ -69,8 +69,9 @@ class Repository {
   void clean_up(const std::string& name) const;
 
   // A backup normally trusts most of the blobs that are stored already. After damage was found, a full check
-  // is requested through a marker object. The next backup of each chat in the repository then reads all its
-  // blobs, and replaces damaged ones. A chat is identified by its `origin` (see BackupSummary).
+  // is requested by writing a small object (the marker) to the repository. The next backup of each chat in
+  // the repository then reads all its blobs, and replaces damaged ones. A chat is identified by its `origin`
+  // (see BackupSummary).
   [[nodiscard]] Result<void> request_full_check() const;
   [[nodiscard]] Result<bool> is_full_check_requested(const base::ClusterId& origin) const;
   // Clears the request for one chat, and deletes the marker if no other chat still has to do its check.

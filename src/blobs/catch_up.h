@@ -24,7 +24,7 @@ class CatchUp {
   void begin();
   // Advances the catch-up. Returns true when phase 2 begins (see the top of this file). The caller must then
   // ask the peers to run a scrubber round, so that they fetch any blobs that only this node has. Phase 2 is
-  // skipped if no blob belongs on the nodes' disks.
+  // skipped if the state lists no blob that the nodes must keep on their disks, as in a chat without files.
   [[nodiscard]] bool step();
   void on_peers_answered();
 
