@@ -1,7 +1,8 @@
 // CallForwarder forwards API calls to the leader: admin operations, and calls that this node cannot answer
-// because its state is unusable (docs/protocol.md, rule 16). A call that the leader did not receive or did
-// not execute is retried until its deadline, but waits for a leader only up to CallLimits::no_leader_timeout.
-// On the leader, this class decides whether to serve the calls that other nodes forward.
+// because its state is unusable (docs/protocol.md, rule 16). If the leader did not receive or did not execute
+// a call, this class retries the call until the call's deadline. However, the time that a call may wait for a
+// leader is limited to CallLimits::no_leader_timeout. On the leader, this class decides whether to serve the
+// calls that other nodes forward.
 //
 // If a reply is lost, the leader may have executed the call. In that case only idempotent calls are retried:
 // reads, and writes with a request id. Other writes fail with an unknown outcome. Admin operations never
