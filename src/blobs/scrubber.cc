@@ -119,8 +119,8 @@ void Scrubber::step() {
     round_->is_reading_state = true;
     // The round now reads from the state which blobs are referenced. That list may lack a blob that is
     // written from here on, so `store_` protects such blobs from deletion (rule 21). A blob that was written
-    // earlier needs no protection: its hash was in the log before the blob was written, so the list includes
-    // it.
+    // earlier needs no protection: its hash was in the log before the blob was written, and the round's read
+    // is linearizable. So the list includes such a blob if a chunk still refers to it.
     store_.begin_collecting();
     env_.read_referenced_blobs(round_->next_bucket);
   }

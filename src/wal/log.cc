@@ -422,9 +422,9 @@ DiskResult<void> Log::append_all(std::span<const raft::StorageBatch> batches) {
   return {};
 }
 
-// Combines all of `batches` into a single batch on disk. One write must not contain several on-disk batches,
-// because recovery relies on each of them being synced before the next one is written. Only the first of
-// `batches` may install a snapshot.
+// Stores Raft's `batches` with one write, by combining them into a single on-disk batch. They cannot stay
+// separate within that write, because recovery relies on each on-disk batch being synced before the next one
+// is written. Only the first of `batches` may install a snapshot.
 DiskResult<void> Log::State::append(std::span<const raft::StorageBatch> batches) {
   if (error) return std::unexpected(*error);
   begin_batch();

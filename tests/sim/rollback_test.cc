@@ -1,7 +1,8 @@
 // Tests rollback detection in a hard case. A node's data folder is replaced by an old copy, and only one peer
-// has recorded that the node's log was longer. The restored node reaches a later term than the one in the
-// peer's record, and only then connects to that peer. In a later term, a shorter log alone does not prove a
-// rollback (docs/protocol.md, rule 14).
+// has recorded that the node's log was longer. The peer's record also names the term in which the log had
+// that length. The restored node reaches a later term, and only then connects to that peer. In a later term,
+// a shorter log alone does not prove a rollback, because a new leader may have overwritten uncommitted
+// entries (docs/protocol.md, rule 14).
 #include <gtest/gtest.h>
 
 #include <functional>

@@ -47,9 +47,9 @@ CommandResult CommandExecutor::apply(const DeleteAccountFiles& command) {
   return done(actor);
 }
 
-// Marks the file as deleted, and immediately updates all messages that use it. Only the events about these
-// changes may be left to a task. The work is bounded (rule 9), because a file has at most base::kMaxFileUses
-// holders.
+// Marks the file as deleted, and immediately updates all messages that use it. The events that announce these
+// changes to clients may follow later, from an `announce_deleted_file` task. The work is bounded (rule 9),
+// because a file has at most base::kMaxFileUses holders.
 void CommandExecutor::delete_file(const FileRow& row, AccountId actor, const RequestKey* request) {
   if (row.uses == 0) {
     store_.files.mark_deleted(row);

@@ -84,9 +84,10 @@ StateHasher::~StateHasher() { sqlite3_preupdate_hook(db_.getHandle(), nullptr, n
 void StateHasher::reset(const StateRow& row, const StoredHash& stored) {
   hints_ = {};
   scan_.reset();
-  // Rolling back the SQLite transaction drops the pending rehash requests. Each request comes from a
-  // CompareStates entry. If that entry was applied in the rolled-back transaction, applying it again repeats
-  // the request. If it was applied in an earlier transaction, this node reports no hash for that entry.
+  // When this function is called after the rollback of an SQLite transaction, rehash requests may be pending.
+  // They are dropped. Each request comes from a CompareStates entry. If that entry was applied in the
+  // rolled-back transaction, applying it again repeats the request. If it was applied in an earlier
+  // transaction, this node reports no hash for that entry.
   requests_.clear();
   // The stored hash is valid only if it has this release's version and was stored at the applied position.
   // The positions differ if an older release, which does not update the hash, has applied entries since.

@@ -91,8 +91,9 @@ base::Result<RestartAnswer> check_older_node(client::AdminClient& admin,
 }
 
 // Asks the node with the data folder `data` whether it may restart. Returns nullopt if `data` is not a node's
-// folder, or if connecting fails with an error that does not show that the node is down. A missing permission
-// is one such error. Connects anew on each call, because the node may stop or start while the command waits.
+// folder. Also returns nullopt if a connection error, such as a missing permission, leaves it unknown whether
+// the node is running. Connects anew on each call, because the node may stop or start while the command
+// waits.
 std::optional<base::Result<RestartAnswer>> ask_local_node(const std::string& data,
                                                           const std::stop_token& stop) {
   auto admin = client::AdminClient::connect(data);

@@ -1,5 +1,6 @@
 // BackupMaker prepares the backups of a running node. For each backup it tries to pass a read barrier, has
-// the apply thread copy the state, and verifies every row of the copy. Thread-safe.
+// the apply thread copy the state, and verifies every row of the copy. If the read barrier fails, a scheduled
+// backup fails too, whereas a streamed backup is still made but marked as stale. Thread-safe.
 //
 // A streamed backup (`parley cluster backup`) and a scheduled backup can run side by side, each with its own
 // copy of the state. A scheduled backup that uploads slowly therefore does not delay the operator's streamed

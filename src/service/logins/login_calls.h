@@ -46,8 +46,8 @@ void with_login_key(const CallBasePtr& call, std::move_only_function<void(const 
 // this cluster.
 [[nodiscard]] base::Result<chat::TicketHash> parse_ticket(const CallBase& call, const std::string& ticket);
 // Derives a session token from a ticket that parse_ticket() has accepted, and from `proof`: the request's
-// code, passkey signature or enrollment, if any. A retry thus gets the same token, even if the first attempt
-// has used up the ticket.
+// code, passkey signature or enrollment, if any. The same ticket and proof always yield the same token. A
+// retry repeats both, and so gets the same token, even if the first attempt has used up the ticket.
 [[nodiscard]] chat::NewToken derive_token(const CallBase& call, const std::string& ticket,
                                           std::string_view proof);
 void fill_session(const chat::NewToken& token, const chat::CommandResult& result, v1::NewSession& out);
