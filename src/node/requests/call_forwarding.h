@@ -1,7 +1,7 @@
 // CallForwarder forwards API calls to the leader: admin operations, and calls that this node cannot answer
 // because its state is unusable (docs/protocol.md, rule 16). If the leader did not receive or did not execute
-// a call, this class retries the call until the call's deadline. However, the time that a call may wait for a
-// leader is limited to CallLimits::no_leader_timeout. On the leader, this class decides whether to serve the
+// a call, this class retries the call until the call's deadline. The call fails earlier if this node has been
+// without a leader for CallLimits::no_leader_timeout. On the leader, this class decides whether to serve the
 // calls that other nodes forward.
 //
 // If a reply is lost, the leader may have executed the call. In that case only idempotent calls are retried:
