@@ -380,9 +380,10 @@ std::string ScriptedCluster::tick(const Command& command) {
 }
 
 // `compact 1 [index=N] [waits=true] [disk=later]` compacts the log up to `index`, by default the applied
-// index. With `waits`, the log keeps the entries that follow a snapshot which a follower is still receiving.
-// With `disk`, only the core is notified, and the disk keeps the entries until the next compaction without
-// `disk`.
+// index.
+// - `waits=true`: if a follower is still receiving a snapshot, the log keeps the entries after that snapshot.
+// - `disk=later`: only the core is notified of the compaction. The disk keeps the entries until the next
+//   `compact` command without this option.
 std::string ScriptedCluster::compact(const Command& command) {
   ScriptNode& compacting = node(command.words.at(0));
   Index index(command.number("index", compacting.applied_index.value()));

@@ -61,10 +61,11 @@ struct ImportAccount {
   }
 };
 
-// Locks a conversation, so that only an import can add messages to it. If the import key `key` is not stored
-// yet, the command looks for an existing conversation with the same room name or the same accounts. It uses
-// that conversation if ImportTarget::can_be_taken_over() allows it, and is refused otherwise. If no such
-// conversation exists, the command creates one. The result's `room` is the conversation's id.
+// Locks a conversation, so that only an import can add messages to it. The result's `room` is the
+// conversation's id. If the import key `key` is already stored, the key identifies the conversation. For a
+// new key, the command looks for an existing conversation with the same room name or the same accounts:
+// - If there is no such conversation, the command creates one.
+// - If there is one, the command uses it if ImportTarget::can_be_taken_over() is true, and is refused if not.
 struct LockForImport {
   static constexpr std::uint32_t kNumber = 62;
   static constexpr StateFormat kSinceFormat = StateFormat::eighth;

@@ -368,9 +368,10 @@ void SearchShards::for_each_match(const FtsQuery& query, MessageId above, Messag
     if (shard.may_match(query) && !shard.for_each_match(query, above, below, take)) {
       return;
     }
-    // Call `between_shards` even if the filter ruled this shard out. The callback can end the page of
-    // results, and the page token shows where. If pages ended only after shards that passed the filter, the
-    // token would reveal which shards hold a word, even a word in messages that the user cannot see.
+    // Call `between_shards` even if may_match() ruled this shard out. The callback can end the page of
+    // results, and the page token shows the user at which shard the page ended. If pages ended only after
+    // shards that may match, the token would reveal which shards hold a word, even a word in messages that
+    // the user cannot see.
     const bool is_oldest = it->first <= above || std::next(it) == shards_.rend();
     if (is_oldest || (between_shards && !between_shards(it->first))) {
       return;

@@ -175,11 +175,11 @@ bool MembershipManager::is_membership_certain() const {
 
 // Returns true if a member with this id has recently responded to this leader.
 //
-// A non-member can have the same node id as a member, but a different incarnation. query_non_members()
-// queries such a non-member only while the member does not respond. An unresponsive member may have lost its
-// disk, and the non-member may be its replacement. The replacement can be missing from the configuration
-// because a change of leader dropped the entry that added it. The query lets the leader add the replacement
-// again.
+// A non-member can have the same node id as a member, but a different incarnation. If the member does not
+// respond, it may have lost its disk, and the non-member may be its replacement. The replacement can be
+// missing from the configuration because a change of leader dropped the entry that added it. So
+// query_non_members() asks such a non-member for its last committed entry, but only while the member does not
+// respond. The answer lets the leader add the replacement again.
 bool MembershipManager::has_live_member(base::NodeId id) const {
   const raft::Status status = log_.core().status();
   return std::ranges::any_of(status.peers, [id](const raft::PeerStatus& peer) {

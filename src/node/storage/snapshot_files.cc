@@ -23,10 +23,10 @@ constexpr std::string_view kCopyFilePrefix = "copy-";
 // An incoming snapshot is synced each time this many more bytes have been written, to keep each sync short.
 // The log is usually on the same disk, so one large sync at the end would stall the log's own syncs.
 constexpr std::uint64_t kSnapshotSyncInterval_bytes = 2ULL * 1024 * 1024;
-// The niceness of the threads that verify a received snapshot. The sender's timeout assumes that they verify
-// at least 50 MB/s. After that timeout, the sender may compact the log entries that this node needs next. The
-// threads' priority is therefore lowered only slightly. With this value the verification gets a quarter of a
-// busy core, which is enough.
+// The niceness of the threads that verify a received snapshot. The snapshot's sender waits only a limited
+// time for the verification, and assumes a speed of at least 50 MB/s. After that time, the sender may compact
+// the log entries that this node needs next. The threads' priority is therefore lowered only slightly. With
+// this value the verification gets a quarter of a busy core, which is enough.
 constexpr int kVerificationNiceness = 5;
 
 // Returns the number in a name of the form `<prefix><number>.db`, such as 7 for "state-7.db". Returns nullopt

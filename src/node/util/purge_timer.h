@@ -1,7 +1,8 @@
 // PurgeTimer decides when a purge round begins. A round removes the remaining bytes of deleted content from
 // the data folder (docs/purging.md). The log, the state and the search index each have their own timer.
 //
-// Nothing is stored across restarts. Instead, the first round begins soon after each start. Passive.
+// The timer does not remember across a restart when the last round ran. A round may therefore be overdue when
+// the process starts, so the first round begins soon after each start. Passive.
 #pragma once
 
 #include <algorithm>
