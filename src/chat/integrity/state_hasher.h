@@ -68,9 +68,9 @@ class StateHasher {
   std::optional<RowHashScan> scan_;
   struct RehashRequest {
     Position position;
-    // The incrementally updated hash at `position`. If `sum_` is wrong, this value is wrong by the same
-    // amount. When the scan ends, rehash() adds (rehashed sum - `sum_`) to this value to get the true hash at
-    // `position`.
+    // The state hash at `position`, as computed from the running sum `sum_`. If `sum_` is wrong, this value
+    // is wrong by the same amount. When the rehash completes, rehash() adds (recomputed sum - `sum_`) to this
+    // value to get the true hash at `position`.
     std::uint64_t value = 0;
   };
   std::vector<RehashRequest> requests_;
