@@ -235,7 +235,8 @@ class BackupWriter {
     return unrepaired_objects_ == 0 ? repository_.clear_full_check_request(options_.origin) : Result<void>();
   }
 
-  // Writes the manifest, and then checks that this backup's repository lock still exists. If it does, no
+  // Writes the manifest, and then checks that this backup's repository lock still exists. Garbage collection
+  // can run during a backup only after it has deleted that lock as abandoned. So if the lock still exists, no
   // garbage collection has run during the backup. Every later garbage collection will see the manifest, and
   // keep the backup's objects.
   Result<void> publish(const std::string& name) {

@@ -174,9 +174,10 @@ class Core {
   // the leader completes the change automatically, and skips the joint configuration if at most one voter is
   // added or removed.
   //
-  // A change of the voters is rejected unless a majority of the new voters is caught up and has responded
-  // within the election timeout. A new voter may still have an empty log, and a node with an empty log never
-  // votes. Without this check, the cluster could therefore become unable to elect a leader.
+  // A change of the voters is rejected unless a majority of all voters in `next` is caught up and has
+  // responded within the election timeout. A voter that the change adds may still have an empty log, and a
+  // node with an empty log never votes. Without this check, the cluster could therefore become unable to
+  // elect a leader.
   [[nodiscard]] std::expected<Index, ChangeRefusal> propose_configuration(const Configuration& next);
 
   // Requests a read barrier (Raft's ReadIndex) on the leader or on a follower. The result appears in

@@ -99,9 +99,9 @@ TEST(SessionRenewal, CallsDoNotWaitAndShareOneRenewal) {
 }
 
 // Right after an upgrade from a release that does not renew sessions, all sessions older than a day are due
-// for renewal. A stream renews its session when it sends a heartbeat, and all streams on a node send their
-// heartbeats together, so many renewals are requested at once. The renewer must spread those renewals out
-// without dropping any.
+// for renewal. A stream renews its session when it sends a heartbeat. Every stream sends one in each
+// heartbeat interval, so many renewals are requested within a short time. The renewer must spread those
+// renewals out without dropping any.
 TEST(SessionRenewal, LimitsConcurrentRenewalsButEventuallyRenewsAll) {
   Api api;
   std::vector<User> users;
