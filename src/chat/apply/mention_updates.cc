@@ -108,9 +108,10 @@ class AddresseeChange {
     return member != nullptr && member->joined_at < position_ ? member : nullptr;
   }
 
-  // These two functions return whether the account has its own mention row before and after the change. A
-  // message with @all has only one row, for all members. A member whom it also mentions by name gets no
-  // second row, because the message would then count twice as an unread mention.
+  // had_mention_row() returns whether the account has its own mention row before the change, and
+  // has_mention_row() whether it has one after the change. A message with @all has only one row, for all
+  // members. If such a message also mentions a member by name, that member gets no second row, because the
+  // message would then count twice as an unread mention.
   [[nodiscard]] bool had_mention_row(AccountId account) const {
     return !before_.mentions.all && std::ranges::binary_search(old_individuals_, account);
   }
