@@ -149,9 +149,10 @@ struct SearchShards::Shard {
   // Merges the table's FTS5 segments into one b-tree, so that a query needs only one seek for each term.
   void merge_segments() { db.exec("INSERT INTO " + table + " (" + table + ") VALUES ('optimize')"); }
 
-  // Returns the id of the filter's row in the table of changes. The id is the shard's size, negated so that
-  // it cannot be a message id. An insert makes the filter outdated, and searches that used that filter would
-  // miss the new terms. But every insert increases the size, so the outdated filter's row is no longer found.
+  // Returns the id of the row that holds the shard's TermFilter in the table of changes. The id is the
+  // shard's size, negated so that it cannot be a message id. Inserting a message into the shard makes the
+  // filter outdated, and searches that used that filter would miss the new terms. But every such insert
+  // increases the shard's size and so changes this id. The outdated filter's row is then no longer found.
   // This works even if the insert was made by an older Parley release that has no filters.
   [[nodiscard]] std::int64_t filter_id() const { return -static_cast<std::int64_t>(row.size_bytes); }
 

@@ -4,9 +4,9 @@
 //
 // While its log grows, a cluster regularly makes a new claim (see claim.h). The leader adds each claim to the
 // cluster record before writing it to the store. So if the store has a claim that the record lacks, another
-// history made that claim, and it is called *foreign*. The exception is a claim that is old enough to have
-// been dropped from the record (see kRecordedClaims). A cluster never deletes a foreign claim, and deletes no
-// chunks from the store until the operator has removed that claim.
+// history made that claim. Such a claim is called *foreign*. The exception is a claim that is old enough to
+// have been dropped from the record (see kRecordedClaims). A cluster never deletes a foreign claim, and
+// deletes no chunks from the store until the operator has removed that claim.
 //
 // Used on the thread of the FileMover. The methods block.
 #pragma once
