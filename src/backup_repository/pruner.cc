@@ -23,10 +23,10 @@ void keep_only_owned(std::vector<ListedBackup>& backups, const Ownership& owners
   std::set<base::ClusterId> owned(ownership.predecessors.begin(), ownership.predecessors.end());
   std::set<base::ClusterId> seen;
   for (const ListedBackup& backup : backups) {
-    // A predecessor counts as still running if its newest backup is dated after `since_unix_s`. This cluster
-    // must not prune the backups of a running predecessor. The newest backup is the one with the highest log
-    // position. The dates of the other backups are ignored, because a wrong clock may have dated one of them
-    // in the future.
+    // A predecessor counts as still running if its newest backup is dated after `since_unix_s`, the time at
+    // which this cluster began to make backups. This cluster must not prune the backups of a running
+    // predecessor. The newest backup is the one with the highest log position. The dates of the other backups
+    // are ignored, because a wrong clock may have dated one of them in the future.
     const base::ClusterId& cluster_id = backup.summary->contents.cluster_id;
     if (seen.insert(cluster_id).second && creation_time_of(backup) > ownership.since_unix_s) {
       owned.erase(cluster_id);

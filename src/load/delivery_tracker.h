@@ -12,7 +12,8 @@
 // events, and does not record which streams they came from.
 //
 // An event can arrive before the sender has received the acknowledgement, which contains the position. The
-// tracker forgets a message once the send has been acknowledged and all expected events have arrived.
+// tracker keeps such early events until the acknowledgement arrives. It forgets a message once the send has
+// been acknowledged and all expected events have arrived.
 //
 // Both classes are passive and not thread-safe. WatcherPool guards its tracker with a mutex.
 #pragma once

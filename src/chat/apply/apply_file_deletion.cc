@@ -106,7 +106,8 @@ bool CommandExecutor::announce_deleted_file(Task& task, const base::RequestId& r
   } else if (const AccountId account(task.cursor); store_.is_alive(account)) {
     // The file was this account's profile picture. A profile event reports the profile of its `author`, so
     // the author must be this account even if an admin deleted the file. The author's watchers see the
-    // request id, so omit an admin's request id.
+    // event's request id. Omit that id if an admin deleted the file, because it then belongs to another
+    // account's write.
     record_event({.author = account,
                   .request_id = account == task.actor ? request_id : base::RequestId{},
                   .payload = EventRecord::ProfilePayload{}});

@@ -81,8 +81,8 @@ class RpcHelper {
     return write<Response>(request, [&success_text](const Response&) { print_line(success_text); });
   }
   // Like write(), but does not retry after an attempt that may have taken effect. This is for methods that
-  // return a new secret and have no request id, where a retry could create a second hook or token whose
-  // secret nobody knows.
+  // return a new secret and have no request id. A retry could create a second hook or token, and leave the
+  // first one behind with a secret that nobody knows.
   template <class Response>
   ExitCode write_once(const auto& request, const SecretAdvice& advice,
                       const std::function<void(const Response&)>& on_done) {

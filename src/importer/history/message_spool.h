@@ -35,8 +35,8 @@ class MessageSpool {
   [[nodiscard]] Result<bool> has_quoted_message(const Message& message);
   [[nodiscard]] Result<std::uint64_t> count_sent_before(ConversationId conversation, std::int64_t unix_us);
   // Visits the messages, one conversation after another. Within a conversation, the messages are sorted by
-  // Message::sequence and then by time. If both are equal, replies come last. `visit` may call
-  // has_thread_start() and has_quoted_message().
+  // Message::sequence and then by time. Among messages with the same sequence and the same time, replies come
+  // last. `visit` may call has_thread_start() and has_quoted_message().
   //
   // The conversations are visited from the least recently active to the most recently active. Messages are
   // imported in this order, so a more recently active conversation gets higher message ids. Parley sorts

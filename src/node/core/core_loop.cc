@@ -177,9 +177,9 @@ void CoreLoop::handle(PeerMessagesReceived& received) {
     on_message(received.from, message);
   }
   // Messages from the leader show that it is alive, and postpone the early election that its silence would
-  // start (rule 10). The exception is a lone PeerGossip, the message in which followers periodically exchange
-  // addresses. A leader that has stepped down sends it like any follower, and must not look like a working
-  // leader because of it.
+  // start (rule 10). The exception is a batch whose only message is a PeerGossip, with which followers
+  // periodically exchange addresses. A leader that has stepped down also sends PeerGossip, so that message
+  // must not count as a sign of a working leader.
   if (received.messages.size() != 1 || !std::holds_alternative<PeerGossip>(received.messages.front())) {
     log_.on_peer_activity(received.from);
   }

@@ -4,8 +4,10 @@
 // requested it for a while. Until then the log keeps the entries after the snapshot, within the limits of the
 // LogCompactor, because otherwise a receiver would immediately need another snapshot.
 //
-// While clients are writing, the pieces are sent at a limited rate (see PieceRequestQueue), unless the log
-// has grown too much since the snapshot.
+// While clients are writing, the pieces are sent at a limited rate (see PieceRequestQueue), so that the
+// transfer does not delay those writes. The rate limit is lifted if the log has grown too much since the
+// snapshot, so that the transfer can finish before compaction deletes the entries that the receiver needs
+// next.
 //
 // Passive. Used only on the core thread.
 #pragma once
