@@ -4,14 +4,14 @@
 //   watch TOKEN DESTINATION   adds a watch for TOKEN's account, which expects the messages to DESTINATION
 //   wait MESSAGES HEARTBEATS  waits until all watches are served, and have received a total of MESSAGES
 //                             messages since the start and HEARTBEATS heartbeats since this command. It
-//                             gives up after a minute. Whether or not it gave up, it then prints the totals
-//                             as one line of JSON
+//                             gives up after a minute. Whether or not it gave up, it then prints a report
+//                             with counters and timestamps, as one line of JSON
 //
 // DESTINATION names a room or a recipient (see watcher.h). A watch is "served" if it is open and has received
 // a response.
 //
-// The times in the totals come from CLOCK_MONOTONIC, so another process can compare them with its own.
-// "first_message_ns" is the time at which the first message arrived after the previous totals were printed.
+// The timestamps in a report come from CLOCK_MONOTONIC, so another process can compare them with its own.
+// "first_message_ns" is the arrival time of the first message since the previous report.
 #include <fmt/format.h>
 #include <poll.h>
 #include <unistd.h>

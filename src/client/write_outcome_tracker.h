@@ -28,9 +28,9 @@ class WriteOutcomeTracker {
  public:
   // `previously_unknown` is true if an earlier API call with this request id ended as Unknown.
   //
-  // If the client generated the request id for the current API call, `own_id_unix_ms` is the time in that id.
-  // `own_id_unix_ms` is nullopt if the API method takes no request id, or if the application supplied the id.
-  // An id from the application must not be replaced.
+  // If this library generated the request id for the current API call, `own_id_unix_ms` is the time in that
+  // id. Only such an id may be replaced for a retry. `own_id_unix_ms` is nullopt if the application that uses
+  // the library supplied the id, or if the API method takes no request id.
   WriteOutcomeTracker(bool previously_unknown, std::optional<std::int64_t> own_id_unix_ms)
       : unknown_(previously_unknown), own_id_unix_ms_(own_id_unix_ms) {}
 

@@ -469,8 +469,8 @@ class DeliverySimulation {
   }
 
   // In a run without failovers, checks that a receiver's Retry-After is obeyed. If the run also has high
-  // limits (`is_roomy_`), checks that the other receivers do not delay a receiver that has always been
-  // healthy.
+  // limits on queues and attempts (`is_roomy_`), checks that a receiver that has always been healthy is not
+  // delayed by the other receivers.
   void check_timing(const Attempt& attempt, const SimulatedReceiver& receiver) {
     const chat::ReceiverId id = attempt.receiver.id;
     check(has_failovers_ || now_ms_ >= receiver.asked_to_wait_until_ms, "Retry-After must be obeyed", id);

@@ -165,9 +165,10 @@ std::optional<base::Position> StateComparison::diverged_at() const {
 
 // ---- The leader's part ----
 
-// Returns the members that are not known to support CompareStates. A member's release is unknown if it has
-// sent no Hello since this node started. Such a member is assumed to support the command if this node has
-// seen an earlier comparison, or once this node has been running for kAssumeCompareSupportAfter.
+// Returns the members that are neither known nor assumed to support CompareStates. A member's release is
+// unknown if the member has sent no Hello since this node started. Such a member is assumed to support the
+// command if this node has seen an earlier comparison, or once this node has been running for
+// kAssumeCompareSupportAfter.
 std::vector<base::NodeId> StateComparison::outdated_members(SteadyTime now) const {
   const bool assume_upgraded = !comparisons_.empty() || now - started_at_ >= kAssumeCompareSupportAfter;
   std::vector<base::NodeId> outdated;

@@ -146,16 +146,18 @@ void RaftLog::submit_fetches() {
 }
 
 LogOutput RaftLog::take_output(SteadyTime now) {
-  // Do not start a campaign in this call if another node has just asked for a pre-vote. The loop below sends
-  // this node's response. If the response grants the pre-vote, this node postpones its own campaign
-  // (give_way()), so that the two nodes do not compete.
+  // A node that grants a pre-vote postpones its own campaign (give_way()), so that the two nodes do not
+  // compete. However, give_way() runs only in the loop below, when the response is sent. If a pre-vote
+  // request has just arrived, a campaign that started here would come before give_way(). So start no campaign
+  // in that case.
   if (!std::exchange(has_new_pre_vote_request_, false) && ranked_campaign_.take_turn(core_, to_us(now))) {
     core_.campaign();
   }
   raft::Output output = core_.take_output();
   // 1. Send the messages. They may all leave before the disk write below, because the core holds back any
-  // message that depends on a write until on_persisted(). For example, a leader sends entry 5 while its own
-  // disk is still writing that entry, but a follower's acknowledgement of entry 5 comes out of a later call.
+  // message that depends on a write until on_persisted(). For example, a leader may send entry 5 while its
+  // own disk is still writing that entry. On a follower, however, the core outputs the acknowledgement of
+  // entry 5 only after the follower has stored that entry.
   for (raft::Message& message : output.messages) {
     if (const auto* response = std::get_if<raft::PreVoteResponse>(&message.body);
         response != nullptr && response->granted) {

@@ -60,13 +60,14 @@ bool CallForwarder::try_dispatch(PendingCallPtr& call, SteadyTime now) {
     return true;
   }
   if (is_leader_) {
-    // The call was queued for forwarding, but this node is itself the leader.
-    // - If `may_serve_` is true, no other leader is expected, so the call fails and the client should retry.
-    //   Such a call was queued for one of three reasons:
+    // The call was queued for forwarding, but this node is itself the leader, so there is no node to forward
+    // the call to.
+    // - If `may_serve_` is true, this node expects to remain the leader. Waiting for another leader would not
+    //   help, so the call fails and the client should retry. Such a call was queued for one of three reasons:
     //   1. The state was unusable until just now.
     //   2. The state can be written but not read.
     //   3. The call is an admin operation that arrived before this node became the leader.
-    // - Otherwise the node is giving up leadership, so the call waits for the next leader.
+    // - If `may_serve_` is false, this node is giving up leadership, so the call waits for the next leader.
     if (may_serve_) {
       fail(*call, base::NodeProblem::state_failed,
            "This node is the leader, but could not serve the call. Try again.");

@@ -20,9 +20,10 @@ namespace parley::service {
 void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat format,
                     std::move_only_function<void()> then);
 
-// Returns the call's origin (its address and program), for a command in which the origin is optional. The
-// origin's `format` is set to the newest state format that all members support. Returns nullopt if that
-// format is too old to store origins.
+// Returns the call's origin (its address and program), for a command in which the origin is optional. An
+// Origin also has the field `format`: applying the command raises the state to that format. This function
+// sets the field to the newest state format that all members support. Returns nullopt if that format is too
+// old to store origins.
 [[nodiscard]] std::optional<chat::Origin> origin_if_supported(const CallBase& call);
 
 }  // namespace parley::service

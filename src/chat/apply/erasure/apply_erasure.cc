@@ -135,9 +135,9 @@ CommandResult CommandExecutor::apply(const SetRetention& command) {
     return done(actor);
   }
   store_.retention.set_days(command.room, command.days);
-  // If the retention clock is stopped, start it at the earlier of the leader's time and the client's time
-  // (from the request id). With the leader's time alone, messages would expire too early if the leader's
-  // clock were far ahead.
+  // The retention clock is stopped while all messages are kept forever. If this command starts the clock, the
+  // clock starts at the earlier of the leader's time and the client's time (from the request id). With the
+  // leader's time alone, messages would expire too early if the leader's clock were far ahead.
   store_.retention.schedule_pass(now_ms(), std::min(wall_unix_ms(), command.request.id.unix_ms()));
   store_.erasures.erase_cursor({});
   complete_and_append(
@@ -158,8 +158,9 @@ bool CommandExecutor::advance_erasure(Task& task, std::size_t& budget) {
 }
 
 // Renames the groups whose names include the erased account `task.subject`. A group's name lists the names of
-// its accounts, including those that have left. This function therefore examines all groups that were created
-// after the erased account, and not just the groups of which the account is still a member.
+// its accounts, including those that have left. It is therefore not enough to examine the groups of which the
+// account is still a member. This function examines all groups that are newer than the account. An older
+// group cannot include the account, because a group's accounts are fixed when the group is created.
 bool CommandExecutor::rename_groups(Task& task, std::size_t& budget) {
   const AccountId account(task.subject);
   for (; budget > 0 && !has_recorded_event_; --budget) {
