@@ -180,8 +180,9 @@ void SimulatedCluster::upload(SimulatedNode& node, const Blob& blob,
   node.with_service([&](BlobService& service) {
     service.put(blob, now() + 9s,
                 [this, hash = blob.hash, file, done, wipes_before = wipes](const base::Result<void>& result) {
-                  // If a node's disk was wiped during the upload, the membership has changed. The real
-                  // service layer would then store the chunk again, so this attempt does not count as a
+                  // In a real cluster, a node whose disk was wiped returns as a new member, so a wipe changes
+                  // the membership. If the membership changes during an upload, the real service layer stores
+                  // the chunk again. An attempt during which a disk was wiped therefore does not count as a
                   // success.
                   if (result && wipes != wipes_before) {
                     done(std::unexpected(base::Error{.code = base::Code::unavailable}));
