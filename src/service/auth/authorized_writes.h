@@ -34,8 +34,8 @@ void write_as_session(const CallBasePtr& call, MakeCommand make_command, WriteCa
 
 // Proposes a command that may need admin rights. This function does not check those rights itself:
 // - For the operator's call on the admin socket, `make_command` receives nullopt instead of a principal.
-// - Any other call is handled as in write_as_session(). The state machine checks that the session's account
-//   has the rights that the command needs when it applies the command.
+// - Any other call is handled as in write_as_session(). When the state machine applies the command, it checks
+//   that the session's account has the necessary rights.
 //
 // `format` is the state format that the command needs. Until all members support that format, the call fails
 // with UPGRADE_UNFINISHED and nothing is proposed.
