@@ -180,10 +180,10 @@ struct ImportMessage {
 
   std::string key;
   std::uint32_t fingerprint = 0;
-  // One source conversation can be imported into several conversations: the first one, and archives
-  // (read-only rooms) for messages that cannot be added to it. `scope` is the id of the first one. The import
-  // keys of all the source conversation's messages are stored under this id. It differs from `conversation`
-  // if this message goes into such an archive.
+  // The id of the first conversation into which this message's source conversation was imported. Messages
+  // that cannot be added to that first conversation go into archives (read-only rooms). The import keys of
+  // all the source conversation's messages are stored under `scope`, even for messages in an archive. So
+  // `scope` differs from `conversation` if this message goes into an archive.
   ConversationId scope;
   // If not empty, the command is refused unless the message with this key has been imported. That keeps the
   // messages in order if a change of leader drops or reorders commands.

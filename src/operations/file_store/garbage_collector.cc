@@ -54,9 +54,9 @@ base::Result<bool> GarbageCollector::delete_unused_objects(const node::FileStora
   if (!has_waited || !*has_waited) {
     return has_waited;
   }
-  // This early check is only an optimization, and is repeated below. The deletion is postponed while a member
-  // is making a backup, or does not respond and so might be making one. The early check avoids reading the
-  // state every second during that time.
+  // The deletion is postponed while a member is making a backup, or does not respond and so might be making
+  // one. This check for a backup is repeated below. Checking here too is only an optimization, which avoids
+  // reading the state every second while the deletion is postponed.
   if (was_postponed_by_backup_ && may_be_making_backup()) {
     return false;
   }
