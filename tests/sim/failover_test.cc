@@ -55,8 +55,8 @@ TEST(Failover, CandidateThatCampaignedTooEarlyRetriesBeforeElectionTimeout) {
 }
 
 // An election needs two syncs, one after the other: the candidate stores its new term, and then the voters
-// store their votes. On slow disks, the candidate must wait for them, and must not abort the election by
-// starting its next campaign.
+// store their votes. On slow disks, the candidate must wait for both syncs, and must not abort the election
+// by starting its next campaign.
 TEST(Failover, ElectionOnSlowDisksIsNotCutShort) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     const auto gaps = kill_leaders(30, {.nodes = nodes,
