@@ -1,7 +1,7 @@
 // DiskWriter runs the disk thread, which does all writing to the log. Consecutive queued batches share one
 // write and one sync (group commit). After 10 ms without work, the thread seals the log: it appends an empty
-// batch, so that recovery cannot mistake damage to the last real batch for a torn tail. It also deletes
-// compacted segments, one at a time.
+// batch, so that recovery cannot mistake damage to the last real batch for a torn tail. The thread also
+// deletes compacted segments, one at a time.
 //
 // A write that fails for lack of disk space, memory or file descriptors is retried. Any other failed write or
 // sync ends the process (rule 2). Retrying those would be unsafe: the kernel may have marked the lost pages

@@ -20,8 +20,8 @@ bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& object
   if (object.position > range.view.record.deletion_fence) {
     return false;
   }
-  // An object is unused if `range` does not list its chunk. Such a chunk cannot be newer than `range`, for
-  // two reasons:
+  // An object is unused if `range` does not list its chunk. The chunk cannot have been added to the state
+  // after `range` was read, because both of these hold:
   // - The state already contained the chunk when the log was at `object.position` (see chunk_store.h).
   // - `range` was read after the deletion fence was set, and `object.position` is at or below the fence.
   // The chunk must therefore have been removed from the state, which means that no file uses it any more.
