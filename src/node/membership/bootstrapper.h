@@ -66,8 +66,8 @@ class Bootstrapper {
   // a member.
   [[nodiscard]] std::vector<raft::Member> take_offers();
   // Queues an offer of entry 1 again because it could not be sent. This usually happens when the peer's Hello
-  // arrives before the outgoing link to `peer` is up. Only a Hello triggers a new offer, and the peer may
-  // never send another Hello.
+  // arrives before the outgoing link to `peer` is up. Without this call the peer might never get the
+  // offer, because only a Hello triggers a new offer, and the peer may never send another Hello.
   void requeue_offer(const raft::Member& peer);
 
   // Returns a message for the operator that says what this node is waiting for or why a peer rejects it. The
