@@ -2,10 +2,10 @@
 // retraction and its erasure.
 import { create } from '@bufbuild/protobuf';
 import { Code } from '@connectrpc/connect';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import { MessageChange, WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
-import { kMaxTextChanges, TextChanges } from '../src/model/common/text_changes';
+import { kMaxRememberedChars, kMaxTextChanges, TextChanges } from '../src/model/common/text_changes';
 import type { LiveHit } from '../src/model/contract/activity';
 import type { SearchHit, Team } from '../src/model/contract/team';
 import { openStore } from '../src/model/storage/store';
@@ -127,6 +127,18 @@ test('open lists must be loaded again after missed events, and after the deletio
   }
 });
 
+test('open lists must be loaded again if the reload after an erasure overtakes the stream', async () => {
+  const { chat, id } = await setUp();
+  const { cluster } = chat;
+  changes.erased(chat, chat.post('Another message'));
+  await eventsReceived(chat);
+  const before = chat.team.messages.listGeneration.value;
+  // A read-only node delivers no events, but the reload one second after the erasure sees the retraction.
+  for (const node of cluster.nodes) Object.assign(node, { writable: false, reportedWritable: true });
+  changes.retracted(chat, id);
+  await until(() => chat.team.messages.listGeneration.value > before, 'the next generation');
+});
+
 describe('the remembered changes', () => {
   const quote = { messageId: 1n, sender: 'bob', senderId: 2n, text: '(message deleted)' };
   const edit = create(WatchResponseSchema, {
@@ -152,6 +164,28 @@ describe('the remembered changes', () => {
     );
     textChanges.apply(edit);
     expect([textChanges.generation.value, textChanges.quote(quote).text]).toEqual([1, kSecret]);
+  });
+
+  test('start a new generation when their texts become too long', () => {
+    const textChanges = new TextChanges();
+    const value = {
+      change: MessageChange.EDITED,
+      message: { id: 2n, body: 'a'.repeat(kMaxRememberedChars) },
+    };
+    textChanges.apply(
+      create(WatchResponseSchema, { position: 9n, event: { case: 'messageChanged', value } }),
+    );
+    textChanges.apply(edit);
+    expect([textChanges.generation.value, textChanges.quote(quote).text]).toEqual([1, kSecret]);
+  });
+
+  test('do not count the earlier texts of a message that is edited again', () => {
+    const textChanges = new TextChanges();
+    const body = 'a'.repeat(kMaxRememberedChars - 1);
+    const value = { change: MessageChange.EDITED, message: { id: 2n, body } };
+    for (const position of [7n, 8n, 9n])
+      textChanges.apply(create(WatchResponseSchema, { position, event: { case: 'messageChanged', value } }));
+    expect(textChanges.generation.value).toBe(0);
   });
 });
 
@@ -185,6 +219,19 @@ describe('the quote of an unsent message', () => {
     await reply();
     changes[kind](chat, id);
     await expectQuote(kind);
+  });
+
+  test('is updated in IndexedDB after the database has recovered from a failure', async () => {
+    const { chat, id, reply, expectQuote } = await setUpReply();
+    await reply();
+    const put = vi.spyOn(IDBObjectStore.prototype, 'put').mockImplementation(() => {
+      throw new DOMException('The disk is full.', 'QuotaExceededError');
+    });
+    onTestFinished(() => put.mockRestore());
+    changes.retracted(chat, id);
+    await until(() => put.mock.calls.some(([value]) => 'replyTo' in value), 'the failed write');
+    put.mockRestore();
+    await expectQuote('retracted');
   });
 
   // The user's message enters the outbox only after its files have been prepared, which can take seconds.

@@ -390,7 +390,7 @@ export class AccountModel implements FeedHandler {
           const asOf = minPosition(minPosition(unread.position, conversations.position), rooms.position);
           if (reload !== this.#reloads || this.#lifetime.signal.aborted) return;
           if (asOf >= notBefore && this.feed.hasAllSince(asOf)) {
-            this.feed.startAt(asOf, unread.clusterId);
+            this.#startFeedAt(asOf, unread.clusterId);
             this.readState.forgetConfirmed();
             this.#activity.restart(asOf);
             this.#preferences.restart(asOf);
@@ -414,6 +414,12 @@ export class AccountModel implements FeedHandler {
     })();
   }
 
+  // The feed skips the events up to `position` that it has not delivered yet. They may include edits and deletions.
+  #startFeedAt(position: bigint, clusterId: string): void {
+    if (!this.feed.hasReached(position)) this.#textChanges.reset();
+    this.feed.startAt(position, clusterId);
+  }
+
   #onName({ accountId, name, gone }: Profile, oldName: string | undefined): void {
     if (this.#lifetime.signal.aborted) return;
     if (accountId === this.#context.account) this.#context.onOwnName(name);
@@ -431,7 +437,8 @@ export class AccountModel implements FeedHandler {
   // does this, because a tab may have stored the earlier text just before it received the event.
   #updateStoredCopies({ event: { case: kind, value } }: WatchResponse): void {
     void this.outbox.updateQuotes();
-    // After an erasure, #applyErasure() updates the drafts and has all cached pages deleted.
+    // A `deleted` event needs nothing more here. If it reports an erasure, #applyErasure() updates the drafts and has
+    // all cached pages deleted. If it reports "Delete for me", it names no conversation whose page could be updated.
     if (kind !== 'messageChanged' || !value.message) return;
     this.drafts.onTextChanged(value.message);
     const { store, account } = this.#context;

@@ -14,7 +14,9 @@ import {
 import type { QuotedMessage } from '../contract/messages';
 import { newerCopy, quoteOf } from './message_versions';
 
+// These two limits bound the memory of a tab that stays open for a long time.
 export const kMaxTextChanges = 10_000;
+export const kMaxRememberedChars = 4_000_000;
 
 export const changesText = ({ change }: MessageChanged): boolean =>
   change === MessageChange.EDITED || change === MessageChange.RETRACTED;
@@ -23,6 +25,8 @@ interface TextChange {
   readonly position: bigint;
   readonly message?: Message; // The message after the change. Absent if the user can no longer see the message.
 }
+
+const textLengthOf = (change: TextChange | undefined): number => change?.message?.body.length ?? 0;
 
 // In the methods below, `readAt` is the log position at which a node read the copy. Changes up to that position are
 // skipped, because the stream can lag behind that node, and an earlier edit must not bring back an earlier text.
@@ -33,11 +37,12 @@ export class TextChanges {
   readonly generation = signal(0);
   readonly #latest = new Map<bigint, TextChange>(); // The latest change of each message, by message id.
   readonly #revision = signal(0); // Increases whenever a change is added to `#latest`.
+  #rememberedChars = 0; // The total length of the texts in `#latest`.
 
   // Must be called with every event. Returns whether the event has edited or deleted a message.
   apply({ event: { case: kind, value }, position }: WatchResponse): boolean {
     // These two events remove messages without listing them.
-    if (kind === 'accountGone' || (kind === 'roomChanged' && value.roomDeleted)) this.generation.value += 1;
+    if (kind === 'accountGone' || (kind === 'roomChanged' && value.roomDeleted)) this.reset();
     if (kind === 'deleted') this.#record(value.messageIds, { position });
     else if (kind === 'messageChanged' && value.message && changesText(value))
       this.#record([value.message.id], { position, message: value.message });
@@ -49,6 +54,7 @@ export class TextChanges {
   // one, and because a cluster that was restored from a backup reuses message ids.
   reset(): void {
     this.#latest.clear();
+    this.#rememberedChars = 0;
     this.generation.value += 1;
   }
 
@@ -99,8 +105,11 @@ export class TextChanges {
 
   #record(messageIds: readonly bigint[], change: TextChange): void {
     batch(() => {
-      if (this.#latest.size >= kMaxTextChanges) this.reset();
-      for (const id of messageIds) this.#latest.set(id, change);
+      if (this.#latest.size >= kMaxTextChanges || this.#rememberedChars >= kMaxRememberedChars) this.reset();
+      for (const id of messageIds) {
+        this.#rememberedChars += textLengthOf(change) - textLengthOf(this.#latest.get(id));
+        this.#latest.set(id, change);
+      }
       this.#revision.value += 1;
     });
   }

@@ -117,11 +117,12 @@ export class Outbox {
       effect(() => {
         this.uploads.schedule(this.entries.value.filter((entry) => this.#maySend(entry)));
       }),
-      // While the store is failing, reload periodically. Each reload triggers the effects above.
+      // While the store is failing, reload periodically. Each reload triggers the effects above. A failed
+      // update of a quote is retried too.
       effect(() => {
         const timer = context.store.isFailing.value
           ? setInterval(() => {
-              void this.#reload();
+              void this.#reload().then(() => this.updateQuotes());
             }, kRetryStore_ms)
           : undefined;
         return () => {

@@ -185,8 +185,8 @@ class DatabaseStore {
     return this.#run<Uint8Array | undefined>('kept', 'readonly', (store) => store.get(name));
   }
 
-  // Uses one transaction to read and write the value, so that the write can neither replace another tab's newer value
-  // nor restore a value that a logout has deleted.
+  // Uses one transaction to read and write the value, so that no other write can come in between. The write thus
+  // cannot restore a value that a logout has deleted, for example.
   updateCached(name: string, change: (bytes: Uint8Array) => Uint8Array): Promise<void> {
     return this.#database.transact(['kept'], 'readwrite', (transaction) => {
       const store = transaction.objectStore('kept');
