@@ -16,7 +16,7 @@ enum class PlantedBug : std::uint8_t {
   ignores_saved_set_aside,
   reports_delivery_before_response,
   hides_new_receiver,  // One scan's result lacks a receiver that has just been created.
-  ignores_origins,     // All receivers seem to have the same origin.
+  ignores_origins,     // All receivers seem to be at the same server (the origin of their URLs).
 };
 
 struct SimulationResult {

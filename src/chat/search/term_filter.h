@@ -25,7 +25,7 @@ class TermFilter {
   // Restores a filter from the result of bytes().
   explicit TermFilter(std::string bytes) : bytes_(std::move(bytes)) {}
 
-  // Returns false only if the filter was built from none of `terms`.
+  // If the result is false, the filter certainly contains none of `terms`. A result of true can be wrong.
   [[nodiscard]] bool may_contain_any(std::span<const TermHash> terms) const;
   [[nodiscard]] std::string_view bytes() const { return bytes_; }
 

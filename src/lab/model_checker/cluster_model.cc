@@ -214,12 +214,16 @@ void ClusterModel::respond_if_unchanged(ClusterState& state, NodeIndex node, Mes
 }
 
 CanonicalState ClusterModel::canonical(const ClusterState& state) {
-  // Builds the key under which the search recognizes states that it has seen. A node is "left behind" if its
-  // term is older than open_term(), the lowest term in which steps are still explored. The search explores a
-  // step of such a node only if the step raises the node's term. For such a node, the key therefore includes
-  // only NodeKey::lasting, the part of the node's state that a new term does not reset. A node with a
-  // TimeoutNow in its inbox does not count as left behind. A node accepts a TimeoutNow only from its current
-  // leader, and NodeKey::lasting does not say who that leader is, so the key needs the node's full state.
+  // Builds the key under which the search recognizes states that it has seen.
+  //
+  // open_term() is the lowest term in which steps are still explored. If a node is in an older term, the
+  // search explores only those of its steps that raise its term. Such steps normally depend only on
+  // NodeKey::lasting, the part of the node's state that a new term does not reset. The node is then "left
+  // behind", and the key includes only that part.
+  //
+  // The exception is a node with a TimeoutNow in its inbox. Accepting that message raises the node's term,
+  // but the node accepts it only from its current leader. NodeKey::lasting does not say who that leader is,
+  // so the key includes this node's full state.
   const std::uint8_t term = open_term(state);
   PerNode<bool> is_left_behind{};
   for (NodeIndex node = 0; node < kNodeCount; ++node) {

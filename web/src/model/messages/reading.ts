@@ -62,8 +62,9 @@ export class Reading {
     this.#messages = messages;
     this.#shown = shown;
     this.#options = options;
-    // The messages that the user saw while marking as read was off have not been marked. When the user
-    // switches marking on, treat those messages as unseen again.
+    // A setting lets the user turn off the automatic marking of messages as read. Messages that the user sees
+    // during that time stay unread. When the user turns the setting on again, forget that those messages were
+    // seen, so that they are marked as read when the user next sees them.
     this.close = effect(() => {
       if (context.readState.isEnabled.value) this.#seenHere.value = new Set();
     });

@@ -16,7 +16,7 @@ const kMostTableCells = 1_500; // The most table cells in one message.
 const kMostColumns = 100;
 const kItem = /^(?:[-*]|\d{1,3}[.)]) +\S/u;
 
-// Returns a line without its indentation and the markers of the quotes around it.
+// Returns the text of a line. The indentation is removed, and so is the ">" of each enclosing block quote.
 const contentOf = (state: StateBlock, line: number): string =>
   state.src.slice((state.bMarks[line] ?? 0) + (state.tShift[line] ?? 0), state.eMarks[line] ?? 0);
 
