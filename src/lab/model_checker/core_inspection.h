@@ -19,10 +19,11 @@ namespace parley::lab::model_checker {
 // Returns the number of the leader's latest round of heartbeats. `core` must be the leader.
 [[nodiscard]] std::uint64_t heartbeat_round(const raft::Core& core);
 
-// A node's *key* holds the parts of the node's state that decide its future behaviour. Two node states with
-// the same key count as one. The key leaves out ticks, timers and the random generator, because no timer
-// expires in the model. In the key, storage batches are numbered relative to the oldest unsynced batch, so
-// that their absolute numbers make no difference.
+// A node's *key* holds the parts of the node's state that decide its future behaviour. The search treats two
+// node states with the same key as the same state. The key leaves out ticks and timers, because no timer
+// expires by itself in the model. It also leaves out the random generator, which chooses the election
+// timeouts. In the key, storage batches are numbered relative to the oldest unsynced batch, so that their
+// absolute numbers make no difference.
 struct NodeKey {
   // The term, and the parts that a new term does not reset: the log in memory and on disk, the commit index
   // and the unsynced batches.

@@ -90,10 +90,11 @@ Transition NodeTable::run_core(NodeStateId state, Input input) {
   if (!key) return {.next = state};
 
   Transition result{.next = state};
-  // If a request's only effect is to queue a response until a batch is synced, the node's state is left
-  // unchanged, as if the request had not been delivered yet. The search gets the response by delivering the
-  // request after the sync. This keeps the search small: each order of the queued responses would otherwise
-  // be a state of its own.
+  // A request's only effect may be to queue a response that waits for a batch to be synced. The node's state
+  // is then left unchanged, as if the request had not been delivered yet. The response is not lost: the
+  // request stays in the node's inbox, so the search can deliver it again after the sync. Leaving the state
+  // unchanged keeps the search small, because each order of the queued responses would otherwise be a state
+  // of its own.
   if (key->in_term != before.in_term_key || lasting_ids_.intern(key->lasting).first != lasting_state(state)) {
     result.next = intern(step->node, *key);
     if (!step->problem) step->problem = broken_core_invariant(before.node, step->node, input.kind);

@@ -232,8 +232,9 @@ export class MessageLoader {
       const beyondId = this.#olderToken === '' ? (mainWindow.peek().all[0]?.id ?? 0n) : 0n;
       const page = await this.page({ pageToken: this.#olderToken, pageSize: kPageSize, beyondId });
       if (load !== this.#loads || this.#lifetime.signal.aborted) return;
-      // Drop the page if the user has jumped meanwhile. The page may hold older versions of the excerpt's
-      // messages, and a merge would replace the newer versions with them.
+      // Drop the page if a jump has opened an excerpt meanwhile. The page may hold older versions of the
+      // excerpt's messages. When the excerpt is later merged into the main window, the main window's versions
+      // are kept, so the page's older versions would replace the excerpt's newer ones.
       if (this.#messages.excerpt.peek()) {
         this.loading.value = null;
         return;
@@ -340,9 +341,9 @@ export class MessageLoader {
     const source = { position: asOf, clusterId: clusterIdOf(pages[0]?.asOf) };
     const isSameCluster = this.#guard.isSameCluster(source.clusterId);
     const all = isSameCluster ? [...response, ...this.#newerThan(response, asOf)] : response;
-    // In the first load, start from an empty window. The main window may already show cached messages, and
-    // replacedBy() keeps the shown range in place. Without the empty window, the cached messages would
-    // therefore decide which of the new messages are shown.
+    // In the first load, start from an empty window, because the main window may already show cached
+    // messages. replacedBy() keeps the shown range in place, so it would hide the fetched messages that are
+    // older than the first cached message on screen.
     const before = this.#guard.hasLoaded ? mainWindow.peek() : MessageWindow.empty;
     if (!isSameCluster) this.#messages.clearJoins();
     this.#guard.recordLoad(source);

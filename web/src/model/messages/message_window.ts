@@ -118,8 +118,9 @@ export class MessageWindow {
     return at < this.last ? more.#endingAt(this.last + 1) : more;
   }
 
-  // Appends `later`, which must overlap the loaded messages or follow them without a gap. `later` may even
-  // begin before the loaded messages. The shown range stays in place.
+  // Replaces the loaded messages from the first id in `later` onwards with `later`. There must be no gap
+  // between the loaded messages and `later`. If `later` begins after the loaded messages, it is simply
+  // appended. If it begins before them, it replaces them all. The shown range stays in place.
   followedBy(later: readonly Message[]): MessageWindow {
     const all = later[0] ? [...this.all.slice(0, countUpTo(this.all, later[0].id - 1n)), ...later] : this.all;
     const prepended = countUpTo(later, (this.all[0]?.id ?? 0n) - 1n);

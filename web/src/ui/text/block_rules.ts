@@ -73,8 +73,10 @@ const cellsOf = (row: string): string[] =>
 // the border between two cells.
 const endsSplitLink = (cell: string): boolean => /^[^[]*\]\(/u.test(cell);
 
-// A table ends at a line without a "|". It also ends at a row with more cells than the header, because
-// markdown-it would drop the extra cells, and at a row in which a "|" would cut a link in two.
+// A table ends before the first of these lines:
+// - a line without a "|";
+// - a row with more cells than the header, because markdown-it would drop the extra cells;
+// - a row in which a "|" would cut a link in two.
 const completeTable: RuleBlock = (state, start, limit, silent) => {
   if (start + 2 > limit || !table(state, start, limit, true)) return false;
   const columns = cellsOf(contentOf(state, start)).length;
@@ -92,8 +94,11 @@ const completeTable: RuleBlock = (state, start, limit, silent) => {
 };
 
 // A heading is not indented and does not end in #. It starts with one to six # and a space. A single # can
-// also be a root shell's prompt or begin a comment in a script. So it starts a heading only if the line looks
-// like a title, and the next line does not look like code.
+// also be a root shell's prompt or begin a comment in a script. A line with a single # is therefore a heading
+// only if all of the following hold:
+// - The line is the first one, or follows a blank line.
+// - Its text begins with a capital letter, a letter of a script without case, or a symbol such as an emoji.
+// - The next line does not look like code.
 const title: RuleBlock = (state, start, limit, silent) => {
   const line = contentOf(state, start);
   if (!line.startsWith('#') || indentOf(state, start) > 0 || line.trimEnd().endsWith('#')) return false;
@@ -105,8 +110,8 @@ const title: RuleBlock = (state, start, limit, silent) => {
   return isTitle && heading(state, start, limit, silent);
 };
 
-// A horizontal rule needs blank lines around it. Dashes directly below or above a line of text usually
-// underline it, or belong to pasted output.
+// A horizontal rule needs blank lines around it. Dashes that are directly next to a line of text are usually
+// an underline, or part of pasted output.
 const separator: RuleBlock = (state, start, limit, silent) =>
   start > 0 &&
   start + 1 < limit &&

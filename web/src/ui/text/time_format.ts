@@ -31,7 +31,8 @@ export function clockLabel(at: Date): string {
   return format('clock', { timeStyle: 'short' }).format(at);
 }
 
-// The time without AM or PM, for the narrow column beside a grouped message.
+// The time without AM or PM. Consecutive messages from one sender are shown as a group, and this label fits
+// the narrow column beside each message after the group's first.
 export function shortClockLabel(at: Date): string {
   return clockLabel(at).replace(/\s*[ap]\.?m\.?$/iu, '');
 }
