@@ -175,7 +175,7 @@ std::size_t word_length(std::span<const CodePoint> text, bool follows_word) {
     return is_regional_indicator(first) && text.size() > 1 && is_regional_indicator(text[1]) ? 2 : 1;
   }
   if (!is_word_char(first)) {
-    // The "++" of "Notepad++" is a word of its own, so that "notepad" still finds it.
+    // The "++" of "Notepad++" is a word of its own, so that a search for "notepad" still finds "Notepad++".
     return follows_word && first == '+' && text.size() > 1 && text[1] == '+' ? 2 : 0;
   }
   if (is_unspaced_script(first)) {

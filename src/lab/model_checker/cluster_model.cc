@@ -120,10 +120,14 @@ std::uint8_t ClusterModel::open_term(const ClusterState& state) const {
 
 // Checks the assumption behind Reductions::term_order, and sets `term_disorder_` if this step breaks it. That
 // reduction explores only runs whose steps are sorted by the term in which they end. Any run can be sorted
-// that way, provided that no step depends on a step of a later term. A step depends only on the same node's
-// previous step, and on the step that sent its message. It therefore suffices to check that a node's term
-// never decreases, that a node adopts the term of a message that it acts on, and that it sends no message
-// with an earlier term.
+// that way, provided that no step depends on a step of a later term. A step can depend in only two ways on
+// other steps:
+// - It depends on the same node's previous step. That previous step cannot end in a later term, provided that
+//   a node's term never decreases.
+// - If it delivers a message, it depends on the step that sent the message. The sending step cannot end in a
+//   later term, provided that the message's term is at least the sender's term, and that the receiver ends in
+//   at least the message's term.
+// This function checks those three conditions on terms.
 void ClusterModel::verify_term_order(NodeStateId before, const Step& step, const Transition& transition) {
   if (term_disorder_) return;
   const std::uint64_t term = nodes_.facts(transition.next).term;
@@ -216,10 +220,10 @@ void ClusterModel::respond_if_unchanged(ClusterState& state, NodeIndex node, Mes
 CanonicalState ClusterModel::canonical(const ClusterState& state) {
   // Builds the key under which the search recognizes states that it has seen.
   //
-  // open_term() is the lowest term in which steps are still explored. If a node is in an older term, the
-  // search explores only those of its steps that raise its term. Such steps normally depend only on
-  // NodeKey::lasting, the part of the node's state that a new term does not reset. The node is then "left
-  // behind", and the key includes only that part.
+  // open_term() is the lowest term in which steps are still explored. A node in an older term is "left
+  // behind": the search explores only those of its steps that raise its term. Such steps normally depend only
+  // on NodeKey::lasting, the part of the node's state that a new term does not reset. The key therefore
+  // includes only that part.
   //
   // The exception is a node with a TimeoutNow in its inbox. Accepting that message raises the node's term,
   // but the node accepts it only from its current leader. NodeKey::lasting does not say who that leader is,

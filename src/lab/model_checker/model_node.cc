@@ -150,8 +150,8 @@ void ModelNode::time_out() {
 }
 
 // Delivers a vote or pre-vote request as if the node's lease had expired. Returns false, so that the step is
-// skipped, for a vote request that changes neither the term nor the vote. Such a request gets the same
-// response before the lease expires, so an ordinary receive event covers it.
+// skipped, for a vote request that changes neither the term nor the vote. The response to such a request is
+// the same whether or not the lease has expired, so an ordinary receive event already explores this case.
 bool ModelNode::receive_after_lease(const raft::Message& message) {
   const raft::HardState before = hard_state_of(core_);
   expire_lease();
