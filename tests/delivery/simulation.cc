@@ -44,8 +44,8 @@ struct SimulatedLeader {
   Dispatcher dispatcher;
   bool is_running = true;
   std::optional<std::int64_t> next_round_ms;
-  std::vector<std::function<void()>>
-      outcomes;  // Each passes one outcome to the dispatcher in the next round.
+  // Callbacks that the next round runs. Each callback passes the outcome of one attempt to the dispatcher.
+  std::vector<std::function<void()>> outcomes;
   std::set<chat::ReceiverId> in_flight;
   std::set<chat::ReceiverId> seen_receivers;  // Used only by the planted bug `hides_new_receiver`.
 };
@@ -170,8 +170,8 @@ class DeliverySimulation {
     }
   }
 
-  // Adds the crowd: the many subscriptions at one origin that all begin to hang at once. They hang either
-  // from the start of the run, or from a random later time.
+  // Adds the crowd: many push subscriptions whose URLs have the same origin (server). These subscriptions all
+  // begin to hang at once, either at the start of the run or at a random later time.
   void add_crowd() {
     for (std::size_t i = 0; i < crowd_size_; ++i) {
       const chat::ReceiverId id = chat_.add_receiver(chat::ReceiverKind::push, chat::AccountId(1), "crowd");
@@ -568,7 +568,9 @@ class DeliverySimulation {
   ModelChat chat_;
   std::string record_;  // The saved positions, encoded.
   std::map<chat::ReceiverId, SimulatedReceiver> receivers_;
-  std::list<SimulatedLeader> leaders_;  // Every leader so far. A list keeps events' references valid.
+  // Every leader so far. Pending events hold references to leaders, and std::list keeps those references
+  // valid when a leader is added.
+  std::list<SimulatedLeader> leaders_;
   SimulationResult result_;
 };
 

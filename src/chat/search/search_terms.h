@@ -37,9 +37,9 @@ struct FtsQuery {
   [[nodiscard]] std::string expression() const;
 
   std::string fast_part;
-  // The conditions that are slow in FTS5: prefixes, which match many words, and the short words of a phrase,
-  // which occur in many messages. If `fast_part` alone matches few messages, the search skips this part and
-  // relies on TextMatcher to check their text.
+  // The conditions that are slow in FTS5: prefixes and the short words of a phrase. A prefix matches many
+  // words, and a short word occurs in many messages. If `fast_part` alone matches only a few messages, the
+  // search skips `slow_part` and relies on TextMatcher to check the text of those messages.
   std::string slow_part;
   // A matching message has at least one term of each of these groups. The search skips a shard whose
   // TermFilter rules out all terms of a group. The groups hold the query's tags and complete words. They

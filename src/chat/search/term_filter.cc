@@ -10,9 +10,9 @@
 namespace parley::chat {
 namespace {
 
-// The filter's size for each term. More bits would take more memory. Fewer bits would cause more false
-// positives, each of which costs an FTS5 query. At this size, a search for a word with six plural and verb
-// forms (see word_forms()) needlessly queries about one shard in 140.
+// A filter's size is this many bits times the number of its terms. More bits would take more memory. Fewer
+// bits would cause more false positives, each of which costs an FTS5 query. At this size, a search for a word
+// with six plural and verb forms (see word_forms()) needlessly queries about one shard in 140.
 constexpr std::size_t kBitsPerTerm = 14;
 // The number of bits that each term sets. kBitsPerTerm * ln 2 gives the fewest false positives.
 constexpr std::uint32_t kProbes = 10;

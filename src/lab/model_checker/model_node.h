@@ -23,7 +23,8 @@ enum class EventKind : std::uint8_t {
   // vote or pre-vote request arrives. An expired lease matters only for such a request, so the two are one
   // event.
   receive_after_lease,
-  // The node's election timer fires. If the node is the leader, it first loses its quorum and steps down.
+  // The node acts as if its election timer had fired, and campaigns. A leader steps down before it campaigns,
+  // as if it had lost contact with its quorum.
   election_timeout,
   sync,  // The oldest unsynced batch reaches the disk.
   heartbeat,
@@ -56,10 +57,12 @@ class ModelNode {
   // `bounds` must outlive the node and its copies.
   ModelNode(const Bounds& bounds, NodeIndex index);
 
-  // Returns the result of applying `event` to a copy of this node. Returns nullopt if the event cannot happen
-  // in this state, if it would exceed the bound on terms or heartbeats, or if it is a receive_after_lease
-  // event that a plain receive event makes redundant. Some bounds, such as the number of crashes, apply to
-  // the whole run. ClusterModel enforces those.
+  // Returns the result of applying `event` to a copy of this node. Returns nullopt in these cases:
+  // - The event cannot happen in this state.
+  // - The event would exceed the bound on terms or heartbeats.
+  // - The event is a redundant receive_after_lease: its vote request changes neither the node's term nor its
+  //   vote, so a plain receive event produces the same response.
+  // Some bounds, such as the number of crashes, apply to the whole run. ClusterModel enforces those.
   [[nodiscard]] std::optional<NodeStep> step(const Event& event) const;
 
   [[nodiscard]] const raft::Core& core() const { return core_; }

@@ -9,11 +9,12 @@
 
 namespace parley::lab::model_checker {
 
-// Returns the steps of `path`, each with a description of its effect. The search skips the delivery of a Raft
-// message whose only effect is a response, so this function first inserts the skipped deliveries on which the
-// path depends. The function then replays the path on three new Raft cores, without the search's shortcuts.
-// It stops the process if the path delivers a message that these cores did not send, because the model
-// checker itself is then wrong.
+// Returns the steps of `path`, each with a description of its effect. If a Raft message leaves its receiver
+// unchanged and only produces a response, the search does not record its delivery as a step. The path may
+// still deliver that response, so this function first inserts the missing deliveries on which the path
+// depends. The function then replays the path on three new Raft cores, without the search's shortcuts. It
+// stops the process if the path delivers a message that these cores did not send, because the model checker
+// itself is then wrong.
 [[nodiscard]] std::vector<TraceStep> trace_of(ClusterModel& model, std::span<const Step> path);
 
 }  // namespace parley::lab::model_checker

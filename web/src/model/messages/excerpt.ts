@@ -108,10 +108,11 @@ export class Excerpt {
       this.#window.value = window;
       if (isAtEnd || (window.all.at(-1)?.id ?? 0n) >= (mainWindow.peek().all[0]?.id ?? 0n)) {
         // Where the excerpt overlaps the main window, keep the main window's messages, because the excerpt's
-        // latest page may come from a lagging node. This choice cannot undo a change that the excerpt has
-        // shown. While an excerpt is open, MessageLoader adds no older pages to the main window. So a message
-        // that the excerpt has already shown can enter the main window only through a reload. MessageLoader
-        // rejects any reload that would undo a change in the excerpt or in the main window.
+        // latest page may come from a lagging node. This choice cannot undo a change, such as an edit, that
+        // the excerpt has already shown, for two reasons:
+        // - A message that the excerpt has shown can enter the main window only through a reload, because
+        //   MessageLoader adds no older pages to the main window while an excerpt is open.
+        // - MessageLoader rejects any reload that would undo a change in the excerpt or in the main window.
         mainWindow.value = window.followedBy(mainWindow.peek().all);
         this.close();
         onMerged();
