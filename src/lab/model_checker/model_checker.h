@@ -59,7 +59,7 @@ struct Violation {
 
 struct Report {
   Bounds bounds;
-  Reductions reductions;           // The techniques for skipping states that the search actually used.
+  Reductions reductions;           // The reductions that the search actually used.
   std::vector<std::string> notes;  // Why a requested reduction was not used.
   std::uint64_t states = 0;        // The distinct states of the cluster that were stored.
   std::uint64_t transitions = 0;

@@ -1,6 +1,7 @@
-// One open conversation, and the base class of an open thread. It connects the parts that load the messages
-// and track what is read, builds the list that the view shows, and carries out the user's actions. The
-// conversation's outbox entries are shown after the newest message.
+// ConversationTimeline models one open conversation, and is also the base class of an open thread. The class
+// connects the message loader to the part that tracks what the user has read. It also builds the list that
+// the view shows, and carries out the user's actions. The conversation's outbox entries are shown after the
+// newest message.
 import { batch, computed, signal } from '@preact/signals';
 
 import { CallError } from '../../api/errors';
@@ -99,9 +100,10 @@ export class ConversationTimeline implements Timeline {
   readonly #reading: Reading;
   readonly #draftName: string;
   readonly #anchor: ScrollAnchor | undefined;
-  // The progress of loading the unread messages, of which at most about 2,000 are fetched. 'wanted' means that the
-  // current or next load fetches them. 'skipped' means that they were not fetched, because the timeline opened at a
-  // given message.
+  // The progress of loading the unread messages, of which at most about 2,000 are fetched:
+  // - 'skipped': They were not fetched, because the timeline was opened at the message `options.at`.
+  // - 'wanted': The current or next load fetches them.
+  // - 'loaded': That load has finished.
   #unreadRange: 'skipped' | 'wanted' | 'loaded';
   readonly #options: OpenOptions;
 
@@ -405,7 +407,8 @@ export class ConversationTimeline implements Timeline {
 
   async remove(keys: readonly string[]): Promise<Outcome> {
     const wanted = new Set(keys);
-    // All batches must use this session, even if another account logs in meanwhile.
+    // The messages are deleted in batches. Keep the current session's token, so that every batch uses this
+    // session even if another account logs in meanwhile.
     const { token } = this.context.caller;
     for (const key of keys) await this.context.outbox.discard(key);
     const ids = this.#loaded.all

@@ -53,8 +53,8 @@ function codeBlockOf(text: string, { opener, closer }: CodeBlockRange): CodeBloc
   };
 }
 
-// The code blocks and code spans of one message, in order. They are cut out of the text and replaced by placeholders
-// before markdown-it parses it.
+// The code blocks and code spans of one message, in order. Before markdown-it parses the message, they are
+// cut out of the text and replaced by placeholders.
 interface HiddenCode {
   readonly blocks: CodeBlock[];
   readonly spans: string[];

@@ -1,5 +1,5 @@
-// Filters and ranks the loaded conversations for the quick switcher. It follows the server's glob rules, but
-// runs locally so that results appear immediately.
+// Filters and ranks the loaded conversations for the quick switcher. This module follows the server's glob
+// rules, but runs in the browser so that results appear immediately.
 import { isGlob, lettersOf, spellingsOf } from '../../model/common/names';
 import type { ConversationRow } from '../../model/contract/app';
 
@@ -58,7 +58,8 @@ export interface Selectable {
 // Returns the index of the choice that Enter would open. The first rule that applies decides:
 // 1. The choice that the user selected, even if the list has been reordered since.
 // 2. The choice that is not `gone` and whose name equals the pattern, ignoring a leading @.
-// 3. The first choice, but only once the search has settled, because an exact match might still arrive.
+// 3. The first choice, but only if `isSettled` is true. `isSettled` is false while the app is waiting for the
+//    server's search results, which might still bring an exact match.
 // Returns -1 if no rule applies.
 export function selectedIndex(
   choices: readonly Selectable[],

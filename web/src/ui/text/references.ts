@@ -13,15 +13,16 @@ export const kUrlStart = /(?<![a-zA-Z\d])(?:[hH][tT]{2}[pP][sS]?:\/\/|[mM][aA][i
 const kUrlChar =
   /[^\p{Cc} "<>`|\u00a0«»\u060c\u061b\u2000-\u200b\u200e\u200f\u201c-\u201e\u2026-\u202f\u2066-\u2069\u3000-\u3004\u3008-\u303f\uff01-\uff0f\uff1a-\uff1f\ufdd0\ufdd1]/u
     .source;
-// A "|" may be part of the URL or the end of a table cell. The URL continues after a "|" only if no "@"
-// follows, because the next cell could hold a mention.
+// A "|" may be part of the URL, or may end a table cell. The URL continues after a "|" only if the
+// continuation contains no "@". Otherwise the URL could swallow a mention in the next cell, as in
+// "www.example.com|@ann".
 const kUrl = `${kUrlStart.source}${kUrlChar}*(?:\\|(?!${kUrlChar}*@)${kUrlChar}*)*`;
 const kReference = new RegExp(`@[\\w.-]*|${kUrl}`, 'gu');
 const kAccentedLetter = /[\u00c0-\u024f]/u;
 
 // Whether the "@" at index `at` can start a mention. After an ASCII letter, a digit, a slash or one of "_.-",
-// an "@" normally belongs to an email address or a path, and starts none. The two exceptions are an "@" after
-// an ellipsis, and a list of names such as "@ann/@bob" or "@ann-@bob".
+// an "@" normally belongs to an email address or a path, so it does not start a mention. The two exceptions
+// are an "@" after an ellipsis, and a list of names such as "@ann/@bob" or "@ann-@bob".
 export function mayStartMention(text: string, at: number, previousMentionEnd: number): boolean {
   const before = text.charAt(at - 1);
   if (before === '/') return previousMentionEnd === at - 1;
@@ -29,8 +30,8 @@ export function mayStartMention(text: string, at: number, previousMentionEnd: nu
   return before === '.' ? text[at - 2] === '.' : !/\w/u.test(before);
 }
 
-// Returns the mentions and possible URLs in `text`. This includes those inside code and named links, which
-// the Markdown parser later skips.
+// Returns the mentions and possible URLs in `text`, even if they are inside code or inside a named link. The
+// Markdown parser later skips the references in those two places.
 export function findReferences(text: string): Reference[] {
   const references: Reference[] = [];
   let previousEnd = -1;

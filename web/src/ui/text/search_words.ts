@@ -52,8 +52,9 @@ const kWord = new RegExp(
 );
 
 // Converts a decimal digit of any script to ASCII. Unicode encodes each script's digits as a run from 0 to 9,
-// so the value is the distance from the start of the run. Some runs are adjacent, so the loop may go back to
-// the start of an earlier run. Taking the distance modulo 10 corrects for that.
+// so a digit's value is its distance from the start of its run. The loop finds that start by stepping back
+// until the previous code point is not a digit. Some runs are adjacent, so the loop may continue to the start
+// of an earlier run. Taking the distance modulo 10 corrects for that.
 function asciiDigit(digit: string): string {
   const code = digit.codePointAt(0) ?? 0;
   let first = code;
