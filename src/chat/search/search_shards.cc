@@ -27,9 +27,10 @@ CREATE TABLE IF NOT EXISTS shard (number INTEGER PRIMARY KEY, first INTEGER, siz
 constexpr const char* kShardDefinition =
     R"sql( USING fts5 (terms, tokenize = "ascii tokenchars '_+#'", content = '', detail = none, columnsize = 0))sql";
 // The columns of the table that lists a shard's changed messages. `terms` holds the new terms of a replaced
-// message, and is empty for an erased one. These terms become deleted words if the message is later edited
-// again or erased. Dropping a table is the only sure way to overwrite every copy of such words in the file.
-// So each shard has its own table of changes, which a purge of the shard drops.
+// message, and is empty for an erased one. If a replaced message is later edited again or erased, the terms
+// that this table held for the message must be removed from the file. Dropping the table is the only sure way
+// to overwrite every copy of those terms. So each shard has its own table of changes, which a purge of the
+// shard drops.
 //
 // The table also holds the shard's TermFilter, in a row with a negative id (see Shard::filter_id()). A purge
 // must erase the filter too, because someone with the file could guess a deleted word and test the guess
@@ -40,9 +41,10 @@ constexpr const char* kChangesDefinition = " (id INTEGER PRIMARY KEY, terms TEXT
 // A shard has no fast way to list the terms of one message, but can test whether the message has a given
 // term. with_shard_tags() therefore adds two tags to every message:
 // - kEveryEntryTag. Testing for this tag shows whether the shard contains the message at all.
-// - The number of distinct terms, such as "_n12". replace() may skip a message that already has all of its
-//   new terms and tags in the shard. After an edit that only removes terms, all remaining terms are in the
-//   shard, but the tag with the new number is not. So replace() does not skip that edit.
+// - The number of distinct terms, such as "_n12". This tag lets replace() detect an edit that only removes
+//   terms. replace() treats a message as unchanged if a shard that is not dirty already has all of the
+//   message's new terms and tags. If an edit removes one of 12 terms, the shard has the remaining 11 terms
+//   for that message, but not the tag "_n11".
 constexpr const char* kEveryEntryTag = "_a";
 
 using TermSet = boost::unordered_flat_set<std::string_view, std::hash<std::string_view>>;
@@ -185,9 +187,10 @@ struct SearchShards::Shard {
       return filter->may_contain_any(alternatives);
     });
   }
-  // Returns the hashes from which the shard's filter is built. Pair terms are left out. A full shard contains
-  // most of the possible pair terms, so they would rarely let a search skip the shard, and reading them would
-  // double the time to build the filter.
+  // Returns the hashes from which the shard's filter is built. Pair terms are left out. They have only a
+  // limited range of values (see pair_term() in search_terms.cc), and a full shard contains most of those
+  // values. So pair terms would rarely let a search skip the shard. Reading them would also double the time
+  // to build the filter.
   std::vector<TermHash> word_and_tag_hashes() {
     db.exec("CREATE VIRTUAL TABLE shard_terms USING fts5vocab (" + table + ", row)");
     PreparedStatement select_terms(db,
@@ -414,8 +417,9 @@ MessageId SearchShards::purge(MessageId first) {
 void SearchShards::add_missing_filter() {
   const auto found = shards_.find(awaiting_filter_.back());
   awaiting_filter_.pop_back();
-  // `awaiting_filter_` was filled when the file was opened, so a purge may have replaced the shard since
-  // then. A dirty shard is skipped, because its next purge builds a filter anyway.
+  // `awaiting_filter_` was filled when the file was opened, and a purge may have replaced the shard since
+  // then. So check that the shard still exists and still lacks a filter. Also skip a dirty shard, because its
+  // next purge builds a filter anyway.
   if (found != shards_.end() && !found->second->has_filter && !found->second->row.is_dirty) {
     found->second->store_filter();
   }

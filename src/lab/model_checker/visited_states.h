@@ -4,7 +4,7 @@
 // The search may skip a state B if a known state A *subsumes* it, because every path from B is then also a
 // path from A. A subsumes B if all of the following hold:
 // - A and B have the same node states and History (see safety.h).
-// - A has all the messages of B.
+// - Each node's inbox in A contains all the messages that the same node's inbox contains in B.
 // - Each number in A's Budget is at least as high as in B's. A Budget says how many commands, crashes and
 //   other steps the bounds still allow.
 #pragma once
@@ -33,7 +33,8 @@ class VisitedStates {
 
   // Records a state that was reached from `parent` by `step`, and returns its new id. For the initial state,
   // `parent` is StateId::none. Returns nullopt if the state is known already, or if a known state subsumes
-  // it. Only the known states in `lists_` (see below) are tested for subsumption.
+  // it. To save time, add() looks for a subsuming state only among a limited number of recent states (see
+  // `lists_`). It may therefore record a state that an older state subsumes.
   [[nodiscard]] std::optional<StateId> add(const CanonicalState& state, const Budget& budget, StateId parent,
                                            const Step& step);
 

@@ -1,5 +1,6 @@
-// The newest page of each opened conversation is cached in IndexedDB. A timeline rewrites its page only while it is
-// open, so the functions here apply edits and deletions to a page without a timeline.
+// The newest page of messages of each opened conversation is cached in IndexedDB. While a conversation is
+// open, its timeline keeps the cached page up to date. The functions here apply edits and deletions directly
+// to a cached page, so that the page can also be updated while its conversation is closed.
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 
 import { ListMessagesResponseSchema, type Message } from '../../gen/parley/v1/api_pb';

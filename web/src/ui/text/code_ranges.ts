@@ -1,6 +1,6 @@
-// Finds the code blocks and code spans in a message. The rules for recognizing them differ from CommonMark's
-// (docs/markdown.md), because people paste code blocks without putting the fences on their own lines, and
-// type backticks as apostrophes. The node applies the same rules in src/service/markdown/chat_dialect.cc.
+// Finds the code blocks and code spans in a message, by the rules in docs/markdown.md. These rules differ
+// from CommonMark's, because people paste code blocks without putting the fences on their own lines, and type
+// backticks as apostrophes. The node applies the same rules in src/service/markdown/chat_dialect.cc.
 
 // A run of backticks or tildes that may open or close a code block.
 export interface FenceRun {
