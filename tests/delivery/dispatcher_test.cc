@@ -420,7 +420,7 @@ TEST_F(DispatcherTest, SavesAreBatchedAndStopInAnIdleChat) {
   EXPECT_FALSE(is_save_due_after(999));
   EXPECT_TRUE(is_save_due_after(1));
 
-  send(kAnn);  // This message is due to no receiver.
+  send(kAnn);  // Ann has no push subscription, so there is nothing to deliver.
   EXPECT_TRUE(run_round().empty());
   EXPECT_FALSE(is_save_due_after(29'999));
   EXPECT_TRUE(is_save_due_after(1));

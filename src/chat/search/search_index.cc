@@ -212,8 +212,8 @@ Quote neighbour(Store& store, AccountId caller, const MessageLocation& place, bo
 }
 
 // Whether the message is in a room, or is a direct message that an account can still read. Having a row in
-// the state is not enough: a direct message becomes unreadable as soon as its recipient's account is deleted,
-// but its row stays until a later Sweep.
+// the state is not enough. As soon as the recipient's account is deleted, can_see() hides a direct message
+// from its sender too, but the message's row stays until a later Sweep.
 bool is_readable(Store& store, const MessageLocation& place) {
   Event event;
   return is_room_lane(place.lane) || set_event_audience(event, store, place);
@@ -276,8 +276,8 @@ class SearchIndex::IndexFile {
     truncate_wal();
   }
 
-  // Loads the index's progress. Returns false if the index must be rebuilt, because it has another version or
-  // cluster, or because the state has dropped events that the index has not processed.
+  // Loads the index's progress. Returns false if the index must be rebuilt: it has another version, it was
+  // built for another cluster, or the state has dropped events that the index has not processed.
   bool load_progress(const StateRow& state) {
     const std::string identity = kIndexVersion + base::to_string(state.cluster_id);
     progress_ = sql_.first<IndexProgress>("SELECT whose, messages, events FROM progress")

@@ -15,7 +15,8 @@
 namespace parley::lab::model_checker {
 namespace {
 
-// Appends values to a key. Each encoding shows where it ends, so adjacent values cannot run together.
+// Appends values to a key. Every value is encoded in a self-delimiting form, so adjacent values cannot run
+// together. For example, a string is preceded by its length.
 class KeyWriter {
  public:
   explicit KeyWriter(std::string& key) : key_(&key) {}
@@ -101,10 +102,11 @@ void write_role(KeyWriter& write, const raft::Leader& leader) {
   for (const raft::Progress& peer : peers) write_progress(write, peer);
 }
 
-// Adds to `key` what each unsynced batch will make durable, and which messages wait for it. The queues of
-// raft::Durability are private, so this function finishes the batches on a copy of `original` and records the
-// effects. Returns false if two equal messages wait for the same batch. The search skips such a state,
-// because duplicated requests could otherwise make the queue of waiting messages grow without bound.
+// For each unsynced batch, adds to `key` what the batch will make durable, and which messages wait for the
+// batch. The queues of raft::Durability are private, so this function finishes the batches on a copy of
+// `original` and records the effects. Returns false if two equal messages wait for the same batch. The model
+// checker then skips this state of the node, because duplicated requests could otherwise make the queue of
+// waiting messages grow without bound.
 bool write_durability(NodeKey& key, const raft::Durability& original) {
   if (original.finished_batch() == original.last_batch()) return true;
   raft::Durability durability = original;
@@ -149,8 +151,8 @@ std::vector<raft::Entry> entries_of(const raft::Core& core) {
 std::uint64_t heartbeat_round(const raft::Core& core) { return core.machine().as_leader()->round; }
 
 // Encodes the node's state as a key, so that equal states can be recognized. The key leaves out the timers,
-// the random generator, the fields that take_output() resets, and CoreState's fields for reads, fetches and
-// snapshots, which the model never uses.
+// the random generator, and the fields that take_output() resets. It also leaves out CoreState's fields for
+// reads, fetches and snapshots, because the model never uses those three features.
 std::optional<NodeKey> key_of(const ModelNode& node) {
   const auto& [config, hard_state, handed_hard_state, membership, log, durability, commit, unapplied,
                fetching_for_self, self_fetch_not_before, self_fetch_waits_for_apply, role, now,

@@ -30,14 +30,14 @@ class LogTable {
   [[nodiscard]] bool starts_with(LogId log, LogId start) const {
     return length(start) <= length(log) && prefix(log, length(start)) == start;
   }
-  // Returns the same log with the node ids in its entries permuted. `permutation` is an index into the
-  // Symmetry (see node_ids.h).
+  // Returns the id of the log that results from permuting the node ids in the entries of `log`. `permutation`
+  // is an index into this table's Symmetry, which is a list of permutations (see node_ids.h).
   [[nodiscard]] LogId image(LogId log, std::size_t permutation);
 
  private:
   struct StoredLog {
     std::vector<raft::Entry> entries;
-    std::vector<LogId> prefixes;  // By length, from the empty log to this log.
+    std::vector<LogId> prefixes;  // Element n is the id of the prefix with n entries, up to the whole log.
     PerPermutation<std::optional<LogId>> images{};
   };
 

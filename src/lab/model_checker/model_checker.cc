@@ -15,8 +15,9 @@ namespace {
 // limit by the successors of one state.
 constexpr std::uint64_t kLargestStateLimit = 2'000'000'000;
 
-// The term-order reduction explores only runs in which the steps of a term come before those of any later
-// term. Returns the reason why that would be unsound within `bounds`, if there is one.
+// Returns the reason why the term-order reduction would be unsound within `bounds`, or nullopt if no such
+// reason is known. With this reduction, the search explores only runs in which the steps of a term come
+// before those of any later term.
 std::optional<std::string_view> term_order_obstacle(const Bounds& bounds) {
   if (bounds.pre_vote) return "pre-votes pass between nodes in different terms";
   if (bounds.crashes_lose_terms && bounds.crashes > 0 && bounds.pending_writes > 0) {

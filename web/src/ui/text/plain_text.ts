@@ -1,4 +1,4 @@
-// Removes the Markdown signs from a message, for previews, quotes, search results and notifications.
+// Removes the Markdown syntax from a message, for previews, quotes, search results and notifications.
 import { hasMarkup, markdownOf, markdownParser } from './markdown';
 import { textOf } from './markdown_tree';
 
