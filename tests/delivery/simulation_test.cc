@@ -41,7 +41,7 @@ TEST(DeliverySimulator, NothingDueIsSkipped) {
 
 TEST(DeliverySimulator, AHangingCrowdDelaysNoOtherOrigin) {
   const std::uint64_t first = number_from_environment("PARLEY_SEED", 1);
-  // These runs have many receivers, so there are fewer of them.
+  // Each run of this test simulates many receivers, so the test uses fewer runs.
   const std::uint64_t runs = 1 + number_from_environment("PARLEY_RUNS", kDefaultRuns) / 100;
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
     ASSERT_EQ(simulate_hanging_crowd(seed).violation, "")

@@ -3,15 +3,16 @@
 //
 // A shard is a contentless FTS5 table without word offsets: it stores only the list of message ids for each
 // term. Such a table cannot delete a row, so each shard has a second table, which lists the messages that
-// were replaced or erased. A shard with such changes is dirty. A purge reads the terms of the unchanged
-// messages back from the shard, and writes them and the replacements to a new shard. It then drops the old
-// shard and its table of changes. The cost of a purge thus depends on the size of a shard, not of the index.
+// were replaced or erased. A shard with such changes is dirty: the old words of those messages are still in
+// the index's database file. A purge removes those words. It reads the terms of the unchanged messages back
+// from the shard, and writes them and the replacements to a new shard. It then drops the old shard and its
+// table of changes. The cost of a purge thus depends on the size of a shard, not of the index.
 //
 // An ordinary FTS5 table would need purges too. Such a table can delete rows, but leaves the deleted words
 // in the file. FTS5's secure-delete option removes them, but needs SQLite 3.42, and Parley also runs with
 // SQLite 3.40.
 //
-// Each shard except the last gets a TermFilter of its words and tags when it is full or has been purged, so
+// When a shard other than the last is full or has been purged, it gets a TermFilter of its words and tags, so
 // that a search can skip the shard without an FTS5 query. Adding any terms to the shard invalidates the
 // filter. A search must query every shard that has no valid filter, such as the last shard, or a shard in
 // which a message was replaced since its last purge. Filters are stored in the file, and a filter stays in
@@ -77,8 +78,9 @@ class SearchShards {
   MessageId purge(MessageId first);
   // Whether add_missing_filter() has work left. Shards lack filters if an older Parley release wrote them.
   [[nodiscard]] bool lacks_filters() const { return !awaiting_filter_.empty(); }
-  // Takes the newest shard that is waiting for a filter, and builds its filter. Builds nothing if a purge has
-  // replaced that shard, or if the shard is dirty. Requires lacks_filters().
+  // Removes the newest shard from the list of shards that wait for a filter, and builds its filter. A purge
+  // builds filters too, so this builds nothing if a purge has replaced the shard, or if the shard is dirty
+  // and thus due for a purge. Requires lacks_filters().
   void add_missing_filter();
   // Stores the shards' sizes and dirty flags. Call it before each commit.
   void save();
@@ -98,7 +100,7 @@ class SearchShards {
   Statements sql_{db_, kAnyFormat, kAnyFormat};
   std::map<MessageId, std::unique_ptr<Shard>> shards_;  // Keyed by the first message id of each shard.
   // The first message ids, in ascending order, of the shards that had no valid filter when the file was
-  // opened. The last shard is left out.
+  // opened. The last shard is left out, because it is still growing and gets its filter when it is full.
   std::vector<MessageId> awaiting_filter_;
   std::uint64_t last_number_ = 0;
 };

@@ -1,5 +1,5 @@
-// NodeTable numbers the states of single nodes and memoizes their transitions. The real core therefore runs
-// only for a new pair of node state and input, however many cluster states contain that node state. Not
+// NodeTable numbers the states of single nodes and memoizes their transitions. A node's raft::Core therefore
+// runs only for a new pair of node state and input, even if many cluster states contain that node state. Not
 // thread-safe.
 //
 // The table also verifies that the core is symmetric, which means that its behaviour does not depend on the
@@ -27,11 +27,15 @@ namespace parley::lab::model_checker {
 
 enum class NodeStateId : std::uint32_t {};
 // Identifies the lasting part of a node's state (NodeKey::lasting). That is the part that a new term does not
-// reset, such as the log. With Reductions::term_order, a node whose term is below another node's takes only
-// steps that raise its term. For such a node, ClusterModel::canonical() compares only the lasting part,
-// because the node's next step resets the rest. However, canonical() compares the full state if the node has
-// a TimeoutNow in its inbox. A node accepts that message only from its current leader, and the lasting part
-// does not say who the leader is.
+// reset, such as the log.
+//
+// With Reductions::term_order, a node that is in an older term than another node takes only steps that raise
+// its term. Its next step thus resets everything but the lasting part, so ClusterModel::canonical() compares
+// only that part.
+//
+// The exception is a node with a TimeoutNow in its inbox. Accepting that message raises the node's term, but
+// the node accepts it only from its current leader. The lasting part does not say who that leader is, so
+// canonical() compares this node's full state.
 enum class LastingStateId : std::uint32_t {};
 // Identifies a node's "outcome": its term, log, synced log and commit index together. The model checker
 // prints how many different combinations of the three nodes' outcomes it has reached.
@@ -63,8 +67,8 @@ struct NodeFacts {
 };
 
 struct Transition {
-  // The node's state after the input. It is the same state if the input is impossible, is skipped (see
-  // key_of()), or does nothing but send or queue a response.
+  // The node's state after the input. It equals the state before the input if the input is impossible, is
+  // skipped (see key_of()), or does nothing but send or queue a response.
   NodeStateId next{};
   MessageSetId sent = MessageSetId::empty;
   ProblemId problem = ProblemId::none;
@@ -126,7 +130,8 @@ class NodeTable {
   Interner<NodeStateId, std::tuple<LastingStateId, std::string, std::string>> state_ids_;
   Interner<OutcomeId, std::tuple<std::uint8_t, LogId, LogId, std::uint8_t>> outcome_ids_;
   IdTable<NodeStateId, Representative> nodes_;
-  std::vector<Summary> summaries_;  // By NodeStateId. Separate from nodes_, so that it fits in the CPU cache.
+  // Indexed by NodeStateId. The summaries are stored apart from nodes_ so that they fit in the CPU cache.
+  std::vector<Summary> summaries_;
   IdTable<ProblemId, Problem> problems_;
   boost::unordered_flat_map<std::uint64_t, Transition> transitions_;
   PerNode<NodeStateId> initial_{};

@@ -22,7 +22,7 @@ struct History {
   PerTerm leaders{};  // The NodeSet of the nodes that have led each term.
   PerTerm commits{};  // The highest commit index that any node has had in each term or an earlier one.
   LogId committed = LogId::empty;  // The longest log that any node has committed.
-  Voters committed_by;             // The configuration under which the last of those entries was committed.
+  Voters committed_by;             // The configuration under which that log's last entry was committed.
 
   bool operator==(const History&) const = default;
 };

@@ -27,7 +27,8 @@ export interface ReadingContext {
 export interface ReadingOptions {
   readonly isPreview: boolean;
   readonly isThread: boolean;
-  readonly unreadCount: () => number; // The cluster's count, or zero if it is unknown.
+  // Returns the number of unread messages in this conversation or thread, or zero if the number is unknown.
+  readonly unreadCount: () => number;
   // Advances the read position. Absent in a direct conversation, whose messages are marked one by one.
   readonly advance: ((upTo: bigint) => void) | undefined;
   readonly page: MessageLoader['page'];

@@ -35,8 +35,8 @@ export class TimelinePeer {
     this.name = signal(peer.name);
     this.roomId = isRoom(peer.name) ? peer.conversationId : undefined;
     this.#update(peer);
-    // Keep the name and the ids in step with the conversation list. A direct conversation gets a row in that list
-    // with its first message. The row then supplies the conversation's id and the current name.
+    // Keep the name and the ids in step with the conversation list. A direct conversation has no row in that
+    // list until its first message is sent. The row then supplies the conversation's id and the current name.
     this.close = effect(() => {
       const id = this.conversationId.value;
       const rows = (this.roomId === undefined ? context.conversations : context.rooms).rows.value;
