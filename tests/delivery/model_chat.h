@@ -32,7 +32,8 @@ class ModelChat {
   //
   // In add_receiver(), `origin` identifies the server to which the receiver's pushes or calls go. If `origin`
   // is empty, the receiver shares its server with no other receiver. A test must not give one account both a
-  // push subscription and a hook.
+  // push subscription and a hook. The real chat has no such account: hooks belong to bots, and bots cannot
+  // subscribe to pushes.
   chat::ReceiverId add_receiver(chat::ReceiverKind kind, chat::AccountId account,
                                 const std::string& origin = {});
   void change_receiver(chat::ReceiverId id);

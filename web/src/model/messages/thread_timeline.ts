@@ -32,9 +32,9 @@ interface ThreadState {
   readonly readUpTo: bigint;
 }
 
-// The source that #loadState() reports when it has no cluster id or log position: in a room's preview, or if the
-// thread's first message was not found. The position is the highest possible, so #accept() never rejects a result with
-// this source as outdated.
+// #loadState() normally returns the cluster id and the log position of the response that it has loaded. It
+// returns this placeholder instead in a room's preview, or if the thread's first message was not found. The
+// placeholder has the highest possible position, so #accept() never rejects such a result as outdated.
 const kNoSource: ResponseSource = { clusterId: '', position: kMaxPosition };
 
 function withEvent(first: Message, { event }: WatchResponse): Message | undefined {
@@ -73,9 +73,10 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
   }
 
   // Reloads the thread's state from `position` or later. Called by AccountModel.#reloadAll(). The refetcher
-  // normally repeats a load until a response reaches its target, which is the highest position requested so
-  // far. After a restore from a backup, the cluster's log may end far below that target. This method
-  // therefore resets the target to `position`.
+  // has a target, which is normally the highest log position requested so far. It repeats a load until a
+  // response is at least as new as the target. After a restore from a backup, the cluster's log may end far
+  // below the target, and the refetcher would keep repeating the load. This method therefore resets the
+  // target to `position`.
   override restart(position: bigint): void {
     void this.#refetcher.restart(position);
   }
