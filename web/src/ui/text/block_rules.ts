@@ -73,7 +73,7 @@ const cellsOf = (row: string): string[] =>
 // the border between two cells.
 const endsSplitLink = (cell: string): boolean => /^[^[]*\]\(/u.test(cell);
 
-// A table ends before the first of these lines:
+// A table ends just before any line of one of these kinds:
 // - a line without a "|";
 // - a row with more cells than the header, because markdown-it would drop the extra cells;
 // - a row in which a "|" would cut a link in two.

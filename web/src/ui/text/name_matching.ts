@@ -59,7 +59,7 @@ export interface Selectable {
 // 1. The choice that the user selected, even if the list has been reordered since.
 // 2. The choice that is not `gone` and whose name equals the pattern, ignoring a leading @.
 // 3. The first choice, but only if `isSettled` is true. `isSettled` is false while the app is waiting for the
-//    server's search results, which might still bring an exact match.
+//    server's search results, which might still bring an exact match. The app waits for at most a second.
 // Returns -1 if no rule applies.
 export function selectedIndex(
   choices: readonly Selectable[],
