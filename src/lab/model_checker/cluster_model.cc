@@ -120,14 +120,13 @@ std::uint8_t ClusterModel::open_term(const ClusterState& state) const {
 
 // Checks the assumption behind Reductions::term_order, and sets `term_disorder_` if this step breaks it. That
 // reduction explores only runs whose steps are sorted by the term in which they end. Any run can be sorted
-// that way, provided that no step depends on a step of a later term. A step can depend in only two ways on
-// other steps:
-// - It depends on the same node's previous step. That previous step cannot end in a later term, provided that
-//   a node's term never decreases.
-// - If it delivers a message, it depends on the step that sent the message. The sending step cannot end in a
-//   later term, provided that the message's term is at least the sender's term, and that the receiver ends in
-//   at least the message's term.
-// This function checks those three conditions on terms.
+// that way, provided that no step depends on a step of a later term. A step depends only on the same node's
+// previous step and, if it delivers a message, on the step that sent the message. Neither of those steps can
+// end in a later term if these three conditions hold:
+// 1. A node's term never decreases.
+// 2. A step that delivers a message ends in at least the message's term.
+// 3. A message's term is at least the term in which the sending step ends.
+// Condition 1 covers the previous step. Conditions 2 and 3 together cover the sending step.
 void ClusterModel::verify_term_order(NodeStateId before, const Step& step, const Transition& transition) {
   if (term_disorder_) return;
   const std::uint64_t term = nodes_.facts(transition.next).term;

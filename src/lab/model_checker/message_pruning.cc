@@ -49,9 +49,9 @@ Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver, 
   }
   // `open_term` is the lowest term in which steps are still explored: the model checker skips a step that
   // leaves its node in a lower term. Most messages cannot move their receiver beyond the message's own term,
-  // so most messages from those lower terms are no longer needed. But a TimeoutNow from term T moves its
-  // receiver to term T + 1, by starting an election. A TimeoutNow is therefore still needed if T + 1 equals
-  // `open_term`.
+  // so most messages with a term below `open_term` are no longer needed. But a TimeoutNow from term T moves
+  // its receiver to term T + 1, by starting an election. A TimeoutNow is therefore still needed if T + 1
+  // equals `open_term`.
   if (has_body<raft::TimeoutNow>(message)) return obsolete_if(term < lowest_term || term + 1 < open_term);
   if (term < std::max(lowest_term, open_term)) {
     return has_body<raft::AppendRequest, raft::HeartbeatRequest>(message) ? Relevance::from_past_leader

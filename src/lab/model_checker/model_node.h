@@ -24,7 +24,8 @@ enum class EventKind : std::uint8_t {
   // event.
   receive_after_lease,
   // The node acts as if its election timer had fired, and campaigns. A leader steps down before it campaigns,
-  // as if it had lost contact with its quorum.
+  // as if it had lost contact with its quorum. A leader with unsynced changes to its log, term or vote only
+  // steps down, because a node does not campaign until such changes are synced.
   election_timeout,
   sync,  // The oldest unsynced batch reaches the disk.
   heartbeat,
@@ -58,7 +59,7 @@ class ModelNode {
   ModelNode(const Bounds& bounds, NodeIndex index);
 
   // Returns the result of applying `event` to a copy of this node. Returns nullopt in these cases:
-  // - The event cannot happen in this state.
+  // - The event cannot happen in this state, or the core refuses the event's command or membership change.
   // - The event would exceed the bound on terms or heartbeats.
   // - The event is a redundant receive_after_lease: its vote request changes neither the node's term nor its
   //   vote, so a plain receive event produces the same response.

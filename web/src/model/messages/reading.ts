@@ -27,7 +27,8 @@ export interface ReadingContext {
 export interface ReadingOptions {
   readonly isPreview: boolean;
   readonly isThread: boolean;
-  // Returns the number of unread messages in this conversation or thread, or zero if the number is unknown.
+  // Returns the cluster's count of unread messages in this conversation or thread, or zero if that count is
+  // unknown. The count includes messages that the web app has not loaded.
   readonly unreadCount: () => number;
   // Advances the read position. Absent in a direct conversation, whose messages are marked one by one.
   readonly advance: ((upTo: bigint) => void) | undefined;
