@@ -78,9 +78,9 @@ class SearchShards {
   MessageId purge(MessageId first);
   // Whether add_missing_filter() has work left. Shards lack filters if an older Parley release wrote them.
   [[nodiscard]] bool lacks_filters() const { return !awaiting_filter_.empty(); }
-  // Removes the newest shard from the list of shards that wait for a filter, and builds its filter. A purge
-  // builds filters too, so this builds nothing if a purge has replaced the shard, or if the shard is dirty
-  // and thus due for a purge. Requires lacks_filters().
+  // Removes the newest shard from the list of shards that wait for a filter, and normally builds its filter.
+  // A purge builds filters too. This method therefore skips a shard that a purge has already replaced, and a
+  // shard that is dirty and thus due for a purge. Requires lacks_filters().
   void add_missing_filter();
   // Stores the shards' sizes and dirty flags. Call it before each commit.
   void save();
