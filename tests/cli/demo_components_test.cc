@@ -199,7 +199,8 @@ class Socket {
   void send_text(const std::string& text) const {
     EXPECT_EQ(::send(fd_, text.data(), text.size(), MSG_NOSIGNAL), static_cast<ssize_t>(text.size()));
   }
-  // Returns the bytes that have arrived, without blocking. Returns "(closed)" at the end of the stream.
+  // Returns up to 100 of the bytes that have arrived, without blocking. Returns "(closed)" at the end of the
+  // stream.
   [[nodiscard]] std::string receive_available() const {
     std::array<char, 100> buffer{};
     const ssize_t received_bytes = ::recv(fd_, buffer.data(), buffer.size(), MSG_DONTWAIT);

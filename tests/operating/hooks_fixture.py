@@ -169,7 +169,8 @@ class HookTest(IntegrationTest):
 
     def create_hook(self, *arguments: object) -> tuple[str, str]:
         """Runs `parley admin hook` with the arguments. Returns the new hook's id, and its URL or signing secret."""
-        # The CLI does not repeat this write if an election hides its outcome, so the test makes a second attempt.
+        # During an election, the CLI may not learn whether this write succeeded. The CLI does not retry such a write,
+        # so the test makes a second attempt.
         printed = self.cli("admin", "hook", *arguments, code=None) or self.cli("admin", "hook", *arguments)
         return self.cli_rows("admin", "hook", "list")[-1]["id"], printed
 

@@ -20,7 +20,8 @@ bool is_accent(CodePoint c) {
   return is_in_ranges(c, {{0x300, 0x36f}, {0x591, 0x5bd}, {0x5c1, 0x5c2}, {0x640, 0x640}, {0x64b, 0x65f}});
 }
 
-// Matches control characters, line and paragraph separators, and bidirectional overrides.
+// Matches control characters, line and paragraph separators, and bidirectional embeddings, overrides and
+// isolates.
 bool is_control(CodePoint c) {
   return is_in_ranges(c, {{0, 0x1f}, {0x7f, 0x9f}, {0x2028, 0x202e}, {0x2066, 0x2069}});
 }

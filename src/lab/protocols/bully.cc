@@ -253,8 +253,8 @@ class BullyReplica final : public Replica {
   std::vector<std::pair<Execute, Responder>> waiting_requests_;
 };
 
-// Sends each request to every server in turn, and returns the last successful response. If the servers that
-// answer all refuse the request, it returns the last refusal.
+// Sends each request to every server in turn, and returns the last successful response. If every server that
+// responds refuses the request, the client returns the last refusal.
 class BullyClient final : public Client {
  public:
   explicit BullyClient(const ClientContext& context)

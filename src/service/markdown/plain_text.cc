@@ -34,7 +34,9 @@ struct MarkerRun {
   [[nodiscard]] std::size_t length() const { return end - start; }
 };
 
-// Parley's emphasis must surround whole words, so "2*3*4", "*.o" and "snake_case" contain none.
+// Parley's emphasis must surround whole words, so "2*3*4", "*.o" and "snake_case" contain none. As an
+// exception, emphasis may begin after any non-ASCII character, because some languages put no spaces between
+// words.
 bool may_open_emphasis(std::string_view line, const MarkerRun& run) {
   const std::string_view after = line.substr(run.end);
   const char before = run.start == 0 ? ' ' : line[run.start - 1];

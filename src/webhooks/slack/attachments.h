@@ -1,4 +1,5 @@
-// Converts an attachment, Slack's older form of a structured message, which most monitoring tools send.
+// Converts a Slack attachment into the text of a Parley message. An attachment is Slack's older form of a
+// structured message, which most monitoring tools send.
 #pragma once
 
 #include "webhooks/slack/conversion.h"

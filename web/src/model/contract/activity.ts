@@ -80,7 +80,8 @@ export interface SavedMessages {
   list(page: string): Promise<Outcome<ListPage<LiveHit<ListedMessage>>>>; // Most recently saved first.
 }
 
-// Which messages of a conversation cause a notification. 'mentions' includes replies and followed threads.
+// Which messages of a conversation cause a notification. Besides mentions, 'mentions' includes messages that
+// quote the user's messages, and replies in threads that the user follows.
 export type NotificationLevel = 'all' | 'mentions' | 'nothing';
 
 // A daily period without notifications, in minutes from midnight. The period may span midnight.
