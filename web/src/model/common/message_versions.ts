@@ -34,7 +34,7 @@ export const fullDetailsOf = ({ details }: Message): MessageDetails | undefined 
 const versionOf = (message: Message): bigint => fullDetailsOf(message)?.version ?? -1n;
 const lastReplyIdOf = (message: Message): bigint => message.details?.thread?.lastReplyId ?? 0n;
 
-function withDetails(message: Message, change: Partial<MessageDetails>): Message {
+export function withDetails(message: Message, change: Partial<MessageDetails>): Message {
   return { ...message, details: { ...(message.details ?? create(MessageDetailsSchema)), ...change } };
 }
 

@@ -12,7 +12,7 @@ import {
   type WatchResponse,
 } from '../../gen/parley/v1/api_pb';
 import type { QuotedMessage } from '../contract/messages';
-import { newerCopy, quoteOf } from './message_versions';
+import { newerCopy, quoteOf, withDetails } from './message_versions';
 
 // These two limits bound the memory of a tab that stays open for a long time.
 export const kMaxTextChanges = 10_000;
@@ -58,8 +58,8 @@ export class TextChanges {
     this.generation.value += 1;
   }
 
-  // Returns a signal with the result of `build`, which runs again after each change. `build` should call the two
-  // methods below.
+  // Returns a signal with the result of `build`, which runs again after each edit or deletion. `build` should
+  // pass its copies through message() or quote(), so that each run applies the newest changes to them.
   live<T>(build: () => T): ReadonlySignal<T> {
     return computed(() => {
       void this.#revision.value;
@@ -73,23 +73,18 @@ export class TextChanges {
     const change = this.#changeOf(copy.id, readAt);
     const message = change ? change.message && newerCopy(copy, change.message) : copy;
     if (!message?.details) return message;
-    const { details } = message;
-    const { replyTo, thread } = details;
+    const { replyTo, thread } = message.details;
     const quote = replyTo && this.quote(replyTo, readAt);
     const lastReply = thread?.lastReply && this.quote(thread.lastReply, readAt);
     if (quote === replyTo && lastReply === thread?.lastReply) return message;
-    return {
-      ...message,
-      details: {
-        ...details,
-        ...(quote && { replyTo: quote }),
-        ...(thread && lastReply && { thread: { ...thread, lastReply } }),
-      },
-    };
+    return withDetails(message, {
+      ...(quote && { replyTo: quote }),
+      ...(thread && lastReply && { thread: { ...thread, lastReply } }),
+    });
   }
 
-  // If the user can no longer see the quoted message, the result has neither a sender nor a text, like the quote that
-  // a node would return.
+  // Returns the quote with the quoted message's newest text. If the user can no longer see that message, the result
+  // has neither a sender nor a text, like the quote that a node would return.
   quote<T extends QuotedMessage>(copy: T, readAt = 0n): T {
     const change = this.#changeOf(copy.messageId, readAt);
     if (!change || copy.sender === '') return copy;
