@@ -102,7 +102,7 @@ std::optional<std::string> cleared_page(DatabaseChecksums& database, std::size_t
 // Returns whether the page matches its checksum, either as it is or with its unallocated space zeroed.
 // The second form is needed because of ChecksumVfs::clear_stored_pages(). That method first saves the
 // checksum of the zeroed page, and only then writes the zeroed page. A concurrent read, or a read after a
-// crash, may therefore find the new checksum with a page that is not yet zeroed, or only partly.
+// crash, may therefore find the new checksum with a page whose zeroing is not finished.
 bool verify_page(DatabaseChecksums& database, std::size_t page, std::string_view bytes) {
   if (database.pages.verify(page, bytes)) {
     return true;
@@ -120,8 +120,9 @@ struct ChecksumVfs::State {
   ~State() { sqlite3_vfs_unregister(&vfs); }
 
   [[nodiscard]] std::shared_ptr<DatabaseChecksums> find(const std::string& path);
-  // Returns the checksums of the database at `path`, loading them from disk if no connection has them open. A
-  // new writer passes `must_reload`, because the file may have been replaced since they were loaded.
+  // Returns the checksums of the database at `path`. Loads them from disk if no connection has them open, or
+  // if `must_reload` is true. `must_reload` is true when the connection that changes rows is being opened,
+  // because the database file may have been replaced since the checksums were last loaded.
   [[nodiscard]] std::shared_ptr<DatabaseChecksums> get_or_load(const std::string& path, bool must_reload);
   void load(const std::string& path, DatabaseChecksums& database) const;
   [[nodiscard]] int save(const std::string& path, DatabaseChecksums& database) const;
@@ -147,7 +148,7 @@ struct ChecksumVfs::State::Callbacks {
   struct OpenFile {
     State* state;
     Kind kind;
-    std::string path;  // The database's path, also if this file is its WAL.
+    std::string path;  // The path of the database file, even when `kind` is Kind::wal.
     std::shared_ptr<DatabaseChecksums> database;
     // If true, the file is synced from time to time while it is being written (sync_if_due()). Set for the
     // connection that runs background checkpoints.
@@ -498,9 +499,9 @@ int ChecksumVfs::State::try_to_save(const std::string& path, DatabaseChecksums& 
 }
 
 // Saves the changed checksums. If that fails, empties the checksum file, because having no checksums is
-// better than having wrong ones. If the file cannot even be opened, it stays as it is. That is safe, because
-// its header has the salt of SQLite's WAL at the last save, from which load() can tell which checksums are
-// outdated.
+// better than having wrong ones. If the file cannot even be opened, it keeps its old contents. That is safe
+// too: the file's header still holds the salt that SQLite's WAL had at the last save. load() compares this
+// salt with the current salt to find out which checksums are outdated.
 int ChecksumVfs::State::save(const std::string& path, DatabaseChecksums& database) const {
   if (try_to_save(path, database) == SQLITE_OK) {
     return SQLITE_OK;

@@ -56,8 +56,8 @@ std::expected<base::FileDescriptor, int> bind_socket(const std::string& host, st
   if (socket.fd() < 0) {
     return std::unexpected(errno);
   }
-  // Use the same options as a node's listeners, so that this bind succeeds if the node's would: recently
-  // closed connections do not block the port, and "::" includes IPv4.
+  // Use the same socket options as a node's listeners, so that bind() succeeds here if it would succeed in
+  // the node. With these options, recently closed connections do not block the port, and "::" includes IPv4.
   const int on = 1;
   const int off = 0;
   ::setsockopt(socket.fd(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));

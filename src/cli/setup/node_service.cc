@@ -36,7 +36,7 @@ std::unexpected<base::Error> start_failure(const std::string& log) {
 }
 
 // Returns the id of the process that listens on the admin socket. Returns 0 if that process is in another
-// container, and nullopt if there is none.
+// container, and nullopt if no process listens.
 std::optional<pid_t> find_node_process(const std::string& data_folder) {
   const base::FileDescriptor socket(
       base::connect_to_unix_socket(data_folder, base::kAdminSocketName).value_or(-1));
@@ -48,8 +48,8 @@ std::optional<pid_t> find_node_process(const std::string& data_folder) {
 
 // Returns true if the process is gone, or is a zombie with no other threads. A zombie is treated as exited,
 // because a container's first process may never reap its children. However, /proc shows a zombie as soon as
-// the main thread has exited. Other threads may then still hold the node's ports and locks, so they must be
-// gone too.
+// the main thread has exited. Other threads may then still hold the node's ports and locks, so those threads
+// must have exited too.
 bool has_process_exited(pid_t process) {
   std::ifstream file(fmt::format("/proc/{}/status", process));
   std::string status;
@@ -58,7 +58,7 @@ bool has_process_exited(pid_t process) {
 }
 
 // Returns the command that runs parleyd as the service's user. If the command has to switch to that user, it
-// passes on the permission to use ports below 1024 where possible.
+// also gives parleyd the capability to bind ports below 1024, provided that this process may grant it.
 std::vector<std::string> background_command(const Machine& machine) {
   std::vector<std::string> command;
   if (const ServiceUser user = machine.service_user; user.user != ::geteuid()) {

@@ -52,7 +52,8 @@ class ChunkStore {
   // Returns bytes that match `hash`, from the cluster's own folder or an inherited one. Fails with DATA_LOSS
   // if no object has them.
   [[nodiscard]] base::Result<base::Payload> get(const base::BlobHash& hash) const;
-  // Returns the objects of one bucket of the cluster's own folder, sorted by hash and then by position.
+  // Returns the objects in the cluster's own folder whose hash begins with the byte `bucket`, sorted by hash
+  // and then by position.
   [[nodiscard]] base::Result<std::vector<ChunkObject>> list(unsigned bucket) const;
   [[nodiscard]] base::Result<void> remove(const ChunkObject& object) const;
 
@@ -61,7 +62,8 @@ class ChunkStore {
   [[nodiscard]] base::Result<void> put_marker(const std::string& text) const;
   [[nodiscard]] base::Result<std::string> get_marker() const;
 
-  // The claims in the cluster's own folder (see ForkGuard). list_claims() sorts them by number.
+  // These methods access the claims in the cluster's own folder (see ForkGuard). list_claims() sorts its
+  // result by Claim::number.
   [[nodiscard]] base::Result<std::vector<Claim>> list_claims() const;
   [[nodiscard]] base::Result<void> put_claim(const Claim& claim) const;
   [[nodiscard]] base::Result<void> remove_claim(const Claim& claim) const;

@@ -46,7 +46,8 @@ class FileMover final : public Task {
   [[nodiscard]] Step step();
   [[nodiscard]] Step enter_phase(View view, node::FilePhase phase);
   [[nodiscard]] Step begin_move_out(const View& view);
-  // Copies the next batch of chunks after `copied_through`, to the store or back, depending on the phase.
+  // Copies the next batch of chunks to the store or back to the nodes, depending on the phase. The batch
+  // begins with the first chunk whose hash is greater than `view.record.copied_through`.
   [[nodiscard]] Step copy_next_chunks(View view);
   [[nodiscard]] base::Result<void> copy_out(const ChunkStore& store, const base::ReferencedBlob& chunk,
                                             base::Position position);

@@ -74,7 +74,9 @@ Finding describe_freeing(const MemberReports& reports) {
   for (const auto& [id, report] : reports) {
     if (report) {
       most_blobs = std::max(most_blobs, report->surplus_blobs.value_or(0));
-    } else if (report.error().code != base::Code::unimplemented) {  // An older release gets its own finding.
+    } else if (report.error().code != base::Code::unimplemented) {
+      // A member that returns UNIMPLEMENTED is not silent: it runs a release without a file store.
+      // diagnose_file_store() adds a separate finding for such a member.
       silent.push_back(id.value());
     }
   }

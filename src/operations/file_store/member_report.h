@@ -1,5 +1,6 @@
-// MemberReport is a node's response to the direct request about the file store. The leader decides from the
-// members' reports when a move may begin or end, and the health check shows them to the operator.
+// A MemberReport describes one node's use of the file store. A node sends its report in response to a direct
+// request with the topic kFileStoreTopic. The leader uses the reports of all members to decide when a move
+// may begin or end. The health check shows the reports to the operator.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +24,9 @@ inline constexpr std::string_view kFileStoreTopic = "file-store";
 // Two conditions that keep the leader from deleting objects in the store, and that the operator should see.
 struct DeletionBlockers {
   bool has_found_fork = false;  // See ForkGuard.
-  base::NodeId silent_member;   // A member that holds up a due deletion because it does not respond, or none.
+  // A member that does not respond, and for which the leader is postponing a deletion. The id is none if
+  // there is no such member.
+  base::NodeId silent_member;
   bool operator==(const DeletionBlockers&) const = default;
 };
 
@@ -32,7 +35,9 @@ struct MemberReport {
   std::optional<std::uint64_t> surplus_blobs;  // See node::BlobPlacement::surplus_blobs().
   bool is_making_backup = false;
   std::string store_problem;  // Why the node cannot use the store. Empty if no problem is known.
-  std::string move_problem;   // Why the last step of the node's FileMover failed. Only the leader has one.
+  // Why the last step of the node's FileMover failed. Only the leader runs such steps, so this field is empty
+  // on other nodes.
+  std::string move_problem;
   DeletionBlockers blockers;  // Only the leader has any.
   bool operator==(const MemberReport&) const = default;
 };

@@ -1,4 +1,5 @@
-// Tests which of a peer's Hellos determines the messages that this node may send to that peer.
+// A peer's Hello shows which state formats the peer supports, and so which kinds of message this node may
+// send to the peer. These tests check which Hello takes effect when a peer has sent more than one.
 #include "node/peer/peer_formats.h"
 
 #include <gtest/gtest.h>
