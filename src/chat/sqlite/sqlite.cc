@@ -20,7 +20,8 @@ namespace {
 // How long a connection waits for a lock. A short time is enough, because a reader has to wait only while
 // another connection is opening the file.
 constexpr int kBusyTimeout_ms = 1'000;
-// No connection is used by two threads at once, and SQLite's mutexes would add 4% to the cost of a send.
+// Turns off SQLite's mutexes, which would add 4% to the cost of sending a chat message. This is safe because
+// no connection is used by two threads at once.
 constexpr int kNoMutex = SQLITE_OPEN_NOMUTEX;
 
 [[noreturn]] void throw_errno(const std::string& operation, const std::string& path) {

@@ -31,9 +31,9 @@ base::Result<void> ForkGuard::maintain(const ChunkStore& store, base::Position p
     return std::unexpected(survey.error());
   }
   // Even an idle cluster makes a new claim if the store has a claim with a higher number than this cluster's
-  // newest claim. Such a claim comes from a copy of this cluster. The copy must notice the fork too, and it
-  // does so only when the store has a claim that is foreign to the copy. This cluster's existing claims may
-  // not be enough, for two reasons:
+  // newest claim. The higher claim comes from a copy of this cluster, so the history has forked. The copy
+  // must notice the fork too, and it does so only when the store has a claim that is foreign to the copy. The
+  // new claim serves that purpose. This cluster's existing claims may not be enough, for two reasons:
   // - A claim from before the fork may be in the copy's record too.
   // - The copy ignores a claim whose number is at least kRecordedClaims below that of its own newest claim.
   if ((is_claim_due && position > claimed_position_) || survey->highest_number > survey->own_number) {
@@ -47,7 +47,9 @@ base::Result<bool> ForkGuard::has_waited(const ChunkStore& store) {
     return has_passed(kResponseTime, waiting_since_);
   }
   if (has_found_fork_) {
-    return false;  // maintain() notices when the operator has removed the foreign claims.
+    // There is no need to list the claims again here. maintain() lists them regularly, and clears
+    // `has_found_fork_` once the operator has removed the foreign claims.
+    return false;
   }
   const auto survey = survey_claims(store);
   if (const auto made = survey ? make_claim(store, *survey) : std::unexpected(survey.error()); !made) {
@@ -107,8 +109,10 @@ base::Result<ForkGuard::Survey> ForkGuard::survey_claims(const ChunkStore& store
 }
 
 base::Result<void> ForkGuard::make_claim(const ChunkStore& store, const Survey& survey) {
-  // While a fork is known, a new claim repeats the highest number instead of raising it. Otherwise a foreign
-  // claim would in time fall kRecordedClaims behind, and be ignored.
+  // A new claim normally gets a higher number than all existing claims. While a fork is known, it reuses the
+  // highest existing number instead. If the numbers kept rising, this cluster's newest claim would eventually
+  // be kRecordedClaims above the foreign claim. is_foreign() would then ignore the foreign claim as outdated,
+  // and the fork would no longer be detected.
   const Claim claim{.number = survey.highest_number + (has_found_fork_ ? 0 : 1),
                     .nonce = cluster_.random_number()};
   ClaimsRecord changed = survey.record;

@@ -7,7 +7,8 @@
 namespace parley::operations {
 namespace {
 
-// Whether an object may be deleted. `objects` is the listing of its bucket.
+// Whether `object` may be deleted. `objects` lists all objects in the same bucket as `object`, that is, those
+// whose hashes begin with the same byte.
 bool is_unused(const ChunkObject& object, const std::vector<ChunkObject>& objects,
                const node::ChunkRange& range) {
   if (range.view.record.phase == node::FilePhase::emptying) {
@@ -40,7 +41,9 @@ bool GarbageCollector::may_be_making_backup() {
   for (const auto& [id, report] : cluster_.ask_members({})) {
     if (report) {
       is_making_backup = is_making_backup || report->is_making_backup;
-    } else if (report.error().code != base::Code::unimplemented) {  // An older release never reads the store.
+    } else if (report.error().code != base::Code::unimplemented) {
+      // After any error except `unimplemented`, the member might be making a backup that needs objects. A
+      // member that returns `unimplemented` runs an older release, which never reads the store.
       silent_member_ = id;
     }
   }
@@ -65,7 +68,8 @@ base::Result<bool> GarbageCollector::delete_unused_objects(const node::FileStora
     return std::unexpected(range.error());
   }
   // A backup that began before read_range() may include files that were deleted after the backup began.
-  // `range` does not list the chunks of those files, but the backup may still need them.
+  // `range` does not list the chunks of those files, so their objects would count as unused although the
+  // backup may still need them. The deletion is therefore postponed if a backup may be running.
   if (range->view.version != view.version || may_be_making_backup()) {
     return false;
   }

@@ -19,7 +19,7 @@ namespace parley::operations {
 class StoreMonitor final : public Task {
  public:
   // `connection` is null if this node has no file store in its settings. `on_change` is called when the
-  // record has changed.
+  // file storage record has changed.
   StoreMonitor(FileCluster& cluster, StoreConnection* connection, std::function<void()> on_change)
       : cluster_(cluster), connection_(connection), on_change_(std::move(on_change)) {}
 

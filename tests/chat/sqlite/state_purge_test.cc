@@ -1,4 +1,4 @@
-// Tests that the bytes of deleted rows leave the state's files (docs/purging.md).
+// Tests that the bytes of deleted rows are removed from the state's files (docs/purging.md).
 #include <SQLiteCpp/Database.h>
 #include <gtest/gtest.h>
 
