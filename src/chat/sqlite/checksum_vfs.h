@@ -2,11 +2,12 @@
 // SQLite's WAL. Without it, SQLite would return a wrong row, or no row, after a bit flip on the disk. Reading
 // a page that does not match its checksum fails with SQLITE_IOERR_DATA and marks the state as damaged.
 //
-// The database's checksums are stored in a separate file, such as "state.db-sums". Each checkpoint that
-// copies all frames updates the checksum file, before SQLite restarts its WAL. A stored checksum can
-// therefore be outdated only for a page that is still in the WAL, and the VFS discards the checksums of those
-// pages when it loads the checksum file. If the checksum file is missing or too old for the current WAL, each
-// page's checksum is recorded when the page is first read.
+// The database's checksums are stored in a separate file, such as "state.db-sums". A changed page stays in
+// SQLite's WAL until SQLite restarts the WAL. Before each restart, a checkpoint copies all frames to the
+// database and updates the checksum file. A stored checksum can therefore be outdated only for a page that is
+// still in the WAL. The VFS discards the checksums of those pages when it loads the checksum file. If the
+// checksum file is missing or too old for the current WAL, each page's checksum is recorded when the page is
+// first read.
 //
 // After begin_clearing(), the VFS also clears the unallocated space of the pages that a checkpoint writes to
 // the database, because that space can hold copies of deleted rows (chat/sqlite/unallocated_space.h).

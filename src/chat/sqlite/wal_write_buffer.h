@@ -25,7 +25,8 @@ class WalWriteBuffer {
   // method flushes the buffer when it receives the header of the commit's last WAL frame. Outside a commit no
   // such frame follows, so bytes could stay in the buffer.
   [[nodiscard]] int write(sqlite3_file& file, std::size_t at, std::string_view bytes);
-  // Must be called before `file` is read, or written in any other way.
+  // Writes the buffered bytes to `file`. Call this before reading from `file`, and before writing to `file`
+  // without going through write().
   [[nodiscard]] int flush(sqlite3_file& file);
 
  private:

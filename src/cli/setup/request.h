@@ -42,7 +42,8 @@ struct Request {
   std::uint16_t peer_port = 0;
   // The requested redirect port: a port number, or "off". Empty if the command line does not specify it.
   std::string redirect_port;
-  // The changes from those flags of `parley setup` that are named after a setting, such as --acme.
+  // The requested changes to the node's settings. They come from flags that are named after a setting.
+  // For example, --acme changes the setting `acme`.
   SettingChanges settings;
   // Some flags, such as --backup-key-file, take the path of a file. This map holds the contents of those
   // files. Each key is the name of a setting in kSharedFiles.

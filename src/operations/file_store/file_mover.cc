@@ -229,8 +229,9 @@ base::Result<void> FileMover::copy_out(const ChunkStore& store, const base::Refe
     return std::unexpected(data.error());
   }
   if (!chunk.is_stored) {
-    // Skip the chunk, because its file is still being uploaded. If the chunk later arrives only on the nodes,
-    // they copy it to the file store before they delete their own copies.
+    // Skip the chunk, because its file is still being uploaded. Skipping is safe even if the upload later
+    // writes the chunk to the nodes and not to the file store. In that case, a node copies the chunk to the
+    // file store before the node deletes its own copy.
     return {};
   }
   if (local.error().code != base::Code::data_loss) {

@@ -25,7 +25,8 @@ namespace parley::operations {
 
 class ForkGuard {
  public:
-  // The time between two checks for foreign claims, and between two claims of a busy cluster.
+  // The time between two checks for foreign claims. While the cluster's log is growing, this is also the time
+  // between two regular claims.
   static constexpr std::chrono::seconds kClaimInterval{20};
   // Before the leader deletes objects, it makes a claim and waits this long. If the cluster has forked, the
   // other copy may be idle, and an idle cluster makes no regular claims. The wait gives that copy time to
@@ -46,11 +47,10 @@ class ForkGuard {
 
   // Makes has_waited() begin again with a new claim.
   void restart_wait() { waiting_since_.reset(); }
-  // Returns whether the caller has waited long enough after a claim to delete objects. The first call makes a
-  // claim, starts a timer and returns false. Later calls return true once the timer has run for
-  // kResponseTime. restart_wait() clears the timer, and so does finding a foreign claim. The next call then
-  // counts as a first call again. While has_found_fork() is true, this method returns false and makes no
-  // claim.
+  // Returns whether the wait that must precede a deletion of objects is over. The first call makes a claim,
+  // starts a timer and returns false. Later calls return true once the timer has run for kResponseTime.
+  // restart_wait() clears the timer, and so does finding a foreign claim. The next call then counts as a
+  // first call again. While has_found_fork() is true, this method returns false and makes no claim.
   [[nodiscard]] base::Result<bool> has_waited(const ChunkStore& store);
   // Returns whether the store has no foreign claim now. A caller that wants to delete objects must first get
   // true from has_waited(), then list the objects, and then get true from this method. This last check also
@@ -68,7 +68,8 @@ class ForkGuard {
   // clock soon after it starts.
   using TimePoint = std::chrono::steady_clock::time_point;
 
-  // The claims in the store, and the record as it was after they were listed.
+  // The result of survey_claims(), which first lists the claims in the store and then reads the cluster's
+  // record of claims.
   struct Survey {
     std::vector<Claim> listed;
     ClaimsRecord record;
@@ -84,7 +85,8 @@ class ForkGuard {
 
   FileCluster& cluster_;
   bool has_found_fork_ = false;
-  base::Position claimed_position_;      // The last version of the record that this node has seen.
+  // The log position at which the cluster recorded its newest claim, as far as this node knows.
+  base::Position claimed_position_;
   std::optional<TimePoint> checked_at_;  // When maintain() last tried to list the claims.
   std::optional<TimePoint> claimed_at_;  // When maintain() last tried to make a claim.
   std::optional<TimePoint> waiting_since_;

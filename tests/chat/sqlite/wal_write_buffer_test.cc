@@ -1,5 +1,5 @@
-// Tests that ChecksumVfs combines the writes of a commit, and that every commit is still complete in SQLite's
-// WAL or fails.
+// These tests check that ChecksumVfs combines the writes of a commit. They also check that combining the
+// writes loses no data: every commit either reaches SQLite's WAL completely or returns an error.
 #include <SQLiteCpp/Database.h>
 #include <gtest/gtest.h>
 #include <sqlite3.h>
