@@ -50,7 +50,9 @@ class PageChecksums {
   // Each page's checksum, or zero if it is unknown. Guarded by mutex_. A growing vector would need up to
   // three times the memory of a deque, because the allocator keeps the vector's previous buffers.
   std::deque<std::uint32_t> checksums_;
-  std::vector<bool> is_dirty_;  // By block; guarded by mutex_.
+  // One flag for each block of checksums. True if the next take_dirty_blocks() must return that block.
+  // Guarded by mutex_.
+  std::vector<bool> is_dirty_;
 };
 
 }  // namespace parley::chat

@@ -36,13 +36,16 @@ class StateCopy {
   [[nodiscard]] bool step(int max_pages);
 
  private:
+  // Starts a write-back if one is due. In a write-back, another thread writes the newly copied pages of the
+  // destination file from the kernel's page cache to the disk.
   void write_back_new_pages();
   // Waits for the write-back in progress, if there is one, and throws if it has failed.
   void finish_write_back();
 
   StateOptions destination_;
   std::unique_ptr<SQLite::Database> file_;
-  std::optional<SQLite::Backup> backup_;  // Must be destroyed before either connection.
+  // Uses two SQLite connections, `file_` and the source, and must be destroyed before both.
+  std::optional<SQLite::Backup> backup_;
   // The destination file, opened again because SQLite does not expose its own descriptor. There is no
   // descriptor if the file is on a simulated disk.
   base::FileDescriptor descriptor_;

@@ -237,8 +237,9 @@ base::Result<void> check_ports(const Request& request, const Machine& machine, P
 
 base::Result<tls::CertificateAuthority> contact_inviter(Request& request, Machine& machine) {
   const JoinLine& line = *request.join;
-  // If the inviting machine has just taken over the address of another one, as after a restore, this
-  // machine's ARP cache may still point to the old machine. Linux takes about 8 seconds to notice that.
+  // The inviter may have just taken over the IP address of an old machine, for example after a restore. The
+  // local ARP cache may then still point to the old machine. Linux takes about 8 seconds to notice the stale
+  // entry, so the timeout must be longer than that.
   constexpr std::chrono::seconds kConnectTimeout{20};
   const auto own_address = find_address_towards(line.inviter, kConnectTimeout);
   if (!own_address) {

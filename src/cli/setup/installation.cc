@@ -151,7 +151,8 @@ class Installation {
     return error;
   }
 
-  // The new settings are tried in this file before they replace the real one.
+  // Returns the path of a temporary settings file. Setup tries the new settings in that file before it
+  // replaces the real settings file.
   [[nodiscard]] std::string draft_file() const { return paths_.settings_file + ".draft"; }
   [[nodiscard]] std::string new_settings_text() const {
     return edit_node_settings(machine_.settings_text, plan_.changes);
@@ -283,7 +284,8 @@ class Installation {
       give_to_service_user(paths_.tls);
       return {};
     }
-    // A machine without a battery-backed clock starts in the past until NTP has set the time.
+    // If a machine has no battery-backed clock, its clock shows a date in the past from boot until NTP has
+    // set the time.
     constexpr std::time_t kStartOf2025_s = 1'735'689'600;
     if (!cluster_ca_ && std::time(nullptr) < kStartOf2025_s) {
       return refusal("CLOCK",
@@ -480,7 +482,8 @@ class Installation {
       if (!node.require_invitations()) {
         return false;
       }
-      // Undoing the setup deletes a new chat, but keeps one that existed before.
+      // If the setup is undone, a new chat is deleted, and this change to its registration disappears with
+      // it. An adopted chat existed before and is kept, so the change remains and must be reported.
       if (plan_.data_step == DataStep::adopt) {
         lasting_changes_.emplace_back("registration in the chat now requires an invitation");
       }
@@ -530,9 +533,9 @@ class Installation {
   }
 
   // Starts the node, and waits until it has contact with the cluster that it joins. After the first contact,
-  // the node may become a voter, and the cluster may depend on its data. A failure makes the caller undo the
-  // setup, which deletes that data. So this function fails only if the node has received nothing from the
-  // cluster.
+  // the node may become a voter, and the cluster may depend on the node's data. If this function returns an
+  // error, the caller undoes the setup, which deletes that data. So this function returns an error only if
+  // the node has received nothing from the cluster.
   base::Result<void> start_and_join() {
     const auto read_record = [this] {
       return base::read_regular_file(base::membership_record_path(paths_.tls)).value_or("");
@@ -549,8 +552,9 @@ class Installation {
     }
     // The start was interrupted, or the wait has failed. The node may still have joined the cluster at the
     // last moment, and its data must then be kept. A node that has joined rewrites the membership record
-    // before it exits. So stop the node and compare the record. If the record has changed, restart the node
-    // and count the join as successful. complete_setup() reports a failed restart.
+    // before it exits. So stop the node, and compare the record with `record_before`. If the record has
+    // changed, restart the node and count the join as successful. If that restart fails, complete_setup()
+    // reports the problem later.
     if (service_.stop() && read_record() != record_before) {
       std::ignore = service_.start({});
       return {};

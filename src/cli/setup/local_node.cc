@@ -116,8 +116,9 @@ base::Result<bool> LocalNode::is_rehearsal() const {
 }
 
 base::Result<bool> LocalNode::is_rehearsal_with_unreadable_keys() const {
-  // A rehearsal delivers nothing, so unreadable keys are the only error that it reports about push or
-  // webhooks (see health::diagnose_delivery()).
+  // A rehearsal sends no pushes and calls no hooks, so no delivery can fail. If a rehearsal reports an error
+  // about push or webhooks, the error therefore means that the cluster cannot decrypt its keys for those
+  // features (see health::diagnose_delivery()).
   const auto is_delivery_error = [](const v1::Finding& finding) {
     return finding.severity() == v1::SEVERITY_ERROR &&
            (finding.subject() == health::kPushSubject || finding.subject() == health::kWebhooksSubject);

@@ -10,8 +10,8 @@
 
 namespace parley::cli::setup {
 
-// Runs a program and returns its output. If the program fails, the error's message is its output. A stop
-// request kills the program.
+// Runs a program and returns its output. If the program fails, returns an error with the program's output as
+// the message. A stop request kills the program.
 [[nodiscard]] base::Result<std::string> run_program(const std::vector<std::string>& command,
                                                     const std::stop_token& stop = {});
 

@@ -48,7 +48,8 @@ class FileCluster {
   // Sends `request` to all members, including this node (see kFileStoreTopic).
   [[nodiscard]] virtual MemberReports ask_members(const std::string& request) = 0;
 
-  // These three methods correspond to those of node::BlobAccess, for the nodes' own disks.
+  // The next three methods store, fetch and check the blobs on the nodes' own disks, not those in the file
+  // store. They are blocking versions of put(), get() and survey() in node::BlobAccess.
   [[nodiscard]] virtual base::Result<void> put_on_nodes(const blobs::Blob& blob) = 0;
   [[nodiscard]] virtual base::Result<base::Payload> get_from_nodes(const base::BlobHash& hash) = 0;
   [[nodiscard]] virtual base::Result<blobs::ScrubReports> survey_nodes() = 0;

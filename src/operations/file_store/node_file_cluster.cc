@@ -46,7 +46,9 @@ base::Result<node::ChunkRange> NodeFileCluster::read_range(unsigned first_bucket
 }
 
 chat::FileId NodeFileCluster::file_with_chunk(const base::BlobHash& hash) {
-  constexpr std::size_t kMaxFiles = 16;  // Asks for several, because some may be deleted files.
+  // Only one file is needed, but files_with_blobs() applies its limit before it drops deleted files. With a
+  // limit of 1, the query could return nothing although an existing file contains the chunk.
+  constexpr std::size_t kMaxFiles = 16;
   const auto files = cluster_.query_state<std::vector<chat::OwnedFile>>(
       node::ReadMode::stale,
       [hash](chat::Reader& reader) { return reader.files_with_blobs({hash}, kMaxFiles); });

@@ -16,7 +16,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t kCheckpointThresholdBytes = 1'200'000;
-// The extra 200,000 bytes allow for the transaction that crosses the bound.
+// Once SQLite's WAL exceeds four times the checkpoint threshold, the state machine pauses to empty the WAL.
+// The extra 200,000 bytes allow for the transaction that crosses that size.
 constexpr std::uint64_t kMaxWalBytes = 4 * kCheckpointThresholdBytes + 200'000;
 
 // A VFS that stalls each background checkpoint, as an overloaded disk would. The stall lasts until SQLite's
@@ -50,7 +51,7 @@ class SlowCheckpointVfs {
 
 class WalSize : public ::testing::Test {
  protected:
-  // Commits about 60 KB and lets the state checkpoint, as the Applier would.
+  // Commits about 60 KB and then runs a checkpoint if one is due, as the Applier would.
   void commit_entries(StateMachine& machine) {
     for (int i = 0; i < 100; ++i) {
       const Position position = machine.applied().next();
