@@ -252,11 +252,11 @@ void add_set_aside_findings(std::uint32_t node_id, const std::vector<std::string
     (path.starts_with("blobs/of-cluster-") ? markers : copies).push_back(path);
   }
   if (!copies.empty()) {
-    findings.push_back(
-        {kCopiesSubject, Health::warning,
-         fmt::format("node {} keeps copies that were set aside and may hold erased content: {}", node_id,
-                     fmt::join(copies, ", ")),
-         "delete them from that node's data folder when you no longer need them"});
+    findings.push_back({kCopiesSubject, Health::warning,
+                        fmt::format("node {} keeps old copies of its data, which may still contain messages "
+                                    "and files that have since been deleted: {}",
+                                    node_id, fmt::join(copies, ", ")),
+                        "delete them from that node's data folder when you no longer need them"});
   }
   if (!markers.empty()) {
     findings.push_back(

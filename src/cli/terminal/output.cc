@@ -123,11 +123,14 @@ void print_staleness(const v1::AsOf& as_of, bool as_json) {
   if (as_json) {
     print_stderr(fmt::format(R"({{"asOf":{}}})", to_json(as_of)));
   } else if (as_of.has_age_ms()) {
-    print_diagnostic(fmt::format("stale read: position {}, {} ms old", as_of.position(), as_of.age_ms()));
+    print_diagnostic(
+        fmt::format("note: this is one node's copy, which may be up to {} ms old (log position {})",
+                    as_of.age_ms(), as_of.position()));
   } else {
-    print_diagnostic(fmt::format(
-        "stale read: position {}, of unknown age because this node has had no contact with a majority",
-        as_of.position()));
+    print_diagnostic(
+        fmt::format("note: this is one node's copy, whose age is unknown because that node has had no "
+                    "contact with a majority (log position {})",
+                    as_of.position()));
   }
 }
 
