@@ -10,6 +10,7 @@ import {
   type MessageDetails,
   type Quote,
 } from '../../gen/parley/v1/api_pb';
+import type { QuotedMessage } from '../contract/messages';
 
 const kQuoteChars = 200;
 const kMaxParticipants = 5; // Matches the limit in the summaries that nodes send.
@@ -57,13 +58,30 @@ export function quoteOf({ id, sender, senderId, body, sentAt }: Message): Quote 
   return create(QuoteSchema, { messageId: id, sender, senderId, text, ...(sentAt && { sentAt }) });
 }
 
-// Updates `message` if it quotes `changed`, or if `changed` is the last reply in its thread.
-export function withQuoteUpdated(message: Message, changed: Message): Message {
+// Returns the quote that a node sends for a message that the user can no longer see. It has no sender and no text.
+export const unavailableQuote = <T extends QuotedMessage>(quote: T): T => ({
+  ...quote,
+  sender: '',
+  senderId: 0n,
+  text: '',
+});
+
+// A message contains up to two quotes: the message that it replies to, and the last reply in its thread. This function
+// passes both quotes through `update`. It returns `message` itself if `update` changes neither quote.
+export function mapQuotes(message: Message, update: (quote: Quote) => Quote): Message {
   const { replyTo, thread } = message.details ?? {};
-  if (replyTo?.messageId === changed.id) return withDetails(message, { replyTo: quoteOf(changed) });
-  if (thread?.lastReplyId !== changed.id) return message;
-  return withDetails(message, { thread: { ...thread, lastReply: quoteOf(changed) } });
+  const quote = replyTo && update(replyTo);
+  const lastReply = thread?.lastReply && update(thread.lastReply);
+  if (quote === replyTo && lastReply === thread?.lastReply) return message;
+  return withDetails(message, {
+    ...(quote && { replyTo: quote }),
+    ...(thread && lastReply && { thread: { ...thread, lastReply } }),
+  });
 }
+
+// Updates `message` if it quotes `changed`, or if `changed` is the last reply in its thread.
+export const withQuoteUpdated = (message: Message, changed: Message): Message =>
+  mapQuotes(message, (quote) => (quote.messageId === changed.id ? quoteOf(changed) : quote));
 
 // Counts `reply` in the summary of the thread that `first` starts. Replies must be passed in log order. A
 // reply that the summary already includes changes nothing.

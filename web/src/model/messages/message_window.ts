@@ -6,7 +6,14 @@
 // `all`. The range [first, last) is shown, and holds at most kMaxShownMessages. A range that includes the
 // newest message advances to include each new message. Any other range keeps showing the same messages.
 import type { Message } from '../../gen/parley/v1/api_pb';
-import { newerCopy, threadIdOf, withQuoteUpdated, withReplyCounted } from '../common/message_versions';
+import {
+  mapQuotes,
+  newerCopy,
+  threadIdOf,
+  unavailableQuote,
+  withQuoteUpdated,
+  withReplyCounted,
+} from '../common/message_versions';
 import { kMaxShownMessages } from '../contract/messages';
 
 // The number of messages in a page. The shown range also moves in steps of this size. It is small because
@@ -158,11 +165,16 @@ export class MessageWindow {
     return new MessageWindow(all, this.first, this.last, this.hasOlderPages);
   }
 
+  // Removes deleted messages. Quotes of these messages lose their text, even if the messages are not loaded.
   without(ids: ReadonlySet<bigint>): MessageWindow {
     const removedBefore = (end: number): number =>
       this.all.slice(0, end).filter((message) => ids.has(message.id)).length;
-    if (removedBefore(this.all.length) === 0) return this;
-    const rest = this.all.filter((message) => !ids.has(message.id));
+    const rest = this.all
+      .filter((message) => !ids.has(message.id))
+      .map((message) =>
+        mapQuotes(message, (quote) => (ids.has(quote.messageId) ? unavailableQuote(quote) : quote)),
+      );
+    if (this.all.every((message, at) => message === rest[at])) return this;
     return new MessageWindow(
       rest,
       this.first - removedBefore(this.first),
