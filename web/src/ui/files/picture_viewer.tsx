@@ -39,17 +39,18 @@ function FullPicture({ file, isZoomed }: { readonly file: ShownFile; readonly is
 // Tracks the current picture and its zoom. The returned `stageProps` belong on the element that shows the
 // picture. They handle clicks and swipes.
 function useViewerControls(pictures: readonly ShownFile[], first: ShownFile, close: () => void) {
-  const [at, setAt] = useState(pictures.indexOf(first));
+  const [current, setCurrent] = useState(pictures.find(({ id }) => id === first.id));
+  const at = current ? pictures.indexOf(current) : -1;
   // The point to center while zoomed, as fractions of the width and height.
   const [zoom, setZoom] = useState<readonly [number, number]>();
   const stage = useRef<HTMLDivElement>(null);
   const pressedAt = useRef(0);
   const go = (step: number): void => {
-    setAt((now) => (pictures[now + step] ? now + step : now));
+    setCurrent((now) => (now && pictures[pictures.indexOf(now) + step]) ?? now);
   };
   useLayoutEffect(() => {
     setZoom(undefined);
-  }, [at]);
+  }, [current]);
   useLayoutEffect(() => {
     const box = stage.current;
     if (zoom && box) {
@@ -67,7 +68,7 @@ function useViewerControls(pictures: readonly ShownFile[], first: ShownFile, clo
     return () => {
       document.removeEventListener('keydown', keys);
     };
-  }, [zoom]);
+  }, [zoom, pictures.length]);
   const onPointerDown = ({ clientX }: PointerEvent): void => {
     pressedAt.current = clientX;
   };
@@ -93,11 +94,18 @@ export function PictureViewer({
   readonly close: () => void;
 }) {
   const { files } = useTeam();
-  const [pictures] = useState(() =>
+  // The viewer shows the pictures that existed when it was opened, except those that have been deleted since.
+  const [initial] = useState(() =>
     candidates.filter((file) => file.id !== 0n && showsInline(file) && !files.isGone(file)),
   );
+  const remaining = new Set(candidates.filter(({ gone }) => !gone).map(({ id }) => id));
+  const pictures = initial.filter(({ id }) => remaining.has(id));
   const { at, go, zoom, setZoom, stageProps } = useViewerControls(pictures, first, close);
-  const file = pictures[at] ?? first;
+  const file = pictures[at];
+  useLayoutEffect(() => {
+    if (!file) close();
+  }, [file]);
+  if (!file) return null;
   // Returns the button for the previous or next picture. At the first or last picture it uses aria-disabled,
   // because a button with `disabled` would lose the focus.
   const arrow = (label: string, step: number) =>
@@ -138,7 +146,7 @@ export function PictureViewer({
         tabIndex={zoom ? 0 : -1}
         {...stageProps}
       >
-        <FullPicture key={at} file={file} isZoomed={zoom !== undefined} />
+        <FullPicture key={file.id} file={file} isZoomed={zoom !== undefined} />
       </div>
       {arrow('Previous picture', -1)}
       {arrow('Next picture', 1)}

@@ -1,6 +1,7 @@
 // Shows the dialog or the picture viewer that the user has opened from a message in a message list. Their
 // code is loaded on demand.
-import type { Timeline } from '../../model/contract/messages';
+import { useLayoutEffect } from 'preact/hooks';
+import type { ShownMessage, Timeline } from '../../model/contract/messages';
 import { lazyComponent } from '../state/on_demand';
 import type { MessageActions } from './message_actions';
 import type { ConversationRules } from './message_permissions';
@@ -16,13 +17,24 @@ interface ListDialogsProps {
   readonly rules: ConversationRules;
 }
 
+// Whether the message has left the list, or has been deleted for everyone, since `before` was shown.
+function isDeletedSince(before: ShownMessage, timeline: Timeline): boolean {
+  const now = timeline.messages.value.find(({ key }) => key === before.key);
+  return !now || (now.retracted === true && !before.retracted);
+}
+
 export function ListDialogs({ timeline, actions, rules }: ListDialogsProps) {
   const { viewed, openDialog } = actions;
+  // The menu and the edit history show the message's text, so they must close when the message is deleted.
+  const mustClose = openDialog.value !== null && isDeletedSince(openDialog.value.message, timeline);
+  useLayoutEffect(() => {
+    if (mustClose) openDialog.value = null;
+  }, [mustClose, openDialog]);
   if (viewed.value)
     return (
       <PictureViewer
         first={viewed.value}
-        candidates={timeline.messages.peek().flatMap(({ files = [] }) => files)}
+        candidates={timeline.messages.value.flatMap(({ files = [] }) => files)}
         close={() => {
           viewed.value = null;
         }}
