@@ -118,7 +118,9 @@ export class FakeTeam {
   // Erases a message for everybody, as the expiry of a retention period does.
   erase(id: bigint): void {
     const [erased] = this.messages.splice(this.messages.indexOf(this.find(id)!), 1);
-    const value = { messageIds: [id], conversationId: erased!.conversationId };
+    const { conversationId, details } = erased!;
+    const changedMessageIds = details?.threadId ? [details.threadId] : [];
+    const value = { messageIds: [id], conversationId, changedMessageIds };
     this.host.emit(this.everyone, 0n, { case: 'deleted', value });
   }
 

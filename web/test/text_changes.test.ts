@@ -6,12 +6,13 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import { MessageChange, WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
 import { kMaxRememberedChars, kMaxTextChanges, TextChanges } from '../src/model/common/text_changes';
-import type { LiveHit } from '../src/model/contract/activity';
+import type { LiveHit } from '../src/model/contract/common';
 import type { SearchHit, Team } from '../src/model/contract/team';
+import { cachedPageName } from '../src/model/messages/cached_pages';
 import { openStore } from '../src/model/storage/store';
 import { bodies, statuses, until } from './fake_browser';
 import { refusal } from './fake_cluster';
-import { TeamFixture } from './team_fixture';
+import { loaded, TeamFixture } from './team_fixture';
 
 const kSecret = 'The secret plan';
 const kPolling = { timeout: 20_000, interval: 10 };
@@ -56,11 +57,12 @@ async function eventsReceived(chat: TeamFixture): Promise<void> {
 }
 
 const storeOf = (chat: TeamFixture) => openStore(chat.browser.indexedDB);
-const pageNameOf = ({ team, roomId }: TeamFixture) => `${team.me.toString()}.c${roomId.toString()}`;
+const pageNameOf = ({ team, roomId }: TeamFixture, conversationId = roomId) =>
+  cachedPageName(team.me, conversationId);
 
-async function cachedText(chat: TeamFixture): Promise<string> {
+async function cachedText(chat: TeamFixture, conversationId?: bigint): Promise<string> {
   const store = await storeOf(chat);
-  return new TextDecoder().decode(await store.getCached(pageNameOf(chat)));
+  return new TextDecoder().decode(await store.getCached(pageNameOf(chat, conversationId)));
 }
 
 describe.each(Object.keys(lists) as List[])('%s', (list) => {
@@ -137,6 +139,17 @@ test('open lists must be loaded again if the reload after an erasure overtakes t
   for (const node of cluster.nodes) Object.assign(node, { writable: false, reportedWritable: true });
   changes.retracted(chat, id);
   await until(() => chat.team.messages.listGeneration.value > before, 'the next generation');
+});
+
+test('open lists must be loaded again if an erasure removes a reply from a thread, but not otherwise', async () => {
+  const { chat, id: threadId } = await setUp();
+  const before = chat.team.messages.listGeneration.value;
+  changes.erased(chat, chat.post('Another message'));
+  await eventsReceived(chat);
+  expect(chat.team.messages.listGeneration.value).toBe(before);
+  changes.erased(chat, chat.post('A reply', { threadId }));
+  await eventsReceived(chat);
+  expect(chat.team.messages.listGeneration.value).toBe(before + 1);
 });
 
 describe('the remembered changes', () => {
@@ -280,3 +293,22 @@ describe('the cached page of a conversation that is not open', () => {
     await expect.poll(() => bodies(timeline), kPolling).toEqual(['', 'Agreed']);
   });
 });
+
+test.each(['open', 'closed'])(
+  '"Delete for me" on another device removes the text from the cached page of a conversation that is %s',
+  async (state) => {
+    const chat = new TeamFixture();
+    const { id, conversationId, senderId } = chat.cluster.sendFrom('bob', 'alice', kSecret);
+    const replyTo = { messageId: id, sender: 'bob', senderId, text: kSecret };
+    chat.cluster.sendFrom('alice', 'bob', 'Agreed', { replyTo });
+    await chat.signIn();
+    const timeline = await loaded(chat.tab.app.open({ name: 'bob', conversationId }));
+    await expect.poll(() => cachedText(chat, conversationId), kPolling).toContain(kSecret);
+    if (state === 'closed') timeline.close();
+    chat.cluster.deleteBy('alice', [id]);
+    await eventsReceived(chat);
+    timeline.close(); // An open timeline writes its messages to the cache when it is closed.
+    await expect.poll(() => cachedText(chat, conversationId), kPolling).not.toContain(kSecret);
+    expect(await cachedText(chat, conversationId)).toContain('Agreed');
+  },
+);

@@ -28,7 +28,7 @@ import { ConversationRows } from './conversation_rows';
 import { Conversations } from './conversations/conversation_list';
 import { DirectUnreadCounts } from './conversations/direct_unread_counts';
 import { ClusterFiles } from './files/cluster_files';
-import { cachedPageName, updateCachedPage } from './messages/cached_pages';
+import { cachedPageName, updateAllCachedPages, updateCachedPage } from './messages/cached_pages';
 import { Drafts } from './messages/drafts';
 import { createMessages } from './messages/edit_react_pin_search';
 import { LinkedMessages } from './messages/linked_messages';
@@ -140,6 +140,7 @@ export class AccountModel implements FeedHandler {
       caller,
       reader,
       store,
+      this.#textChanges,
       (key) => this.outbox.uploads.sentBytes.value.get(key) ?? 0,
     );
     this.drafts = new Drafts(platform.keyValue, account.toString());
@@ -437,11 +438,13 @@ export class AccountModel implements FeedHandler {
   // does this, because a tab may have stored the earlier text just before it received the event.
   #updateStoredCopies({ event: { case: kind, value } }: WatchResponse): void {
     void this.outbox.updateQuotes();
-    // A `deleted` event needs nothing more here. If it reports an erasure, #applyErasure() updates the drafts and has
-    // all cached pages deleted. If it reports "Delete for me", it names no conversation whose page could be updated.
+    const { store, account } = this.#context;
+    // The event for "Delete for me" names no conversation, so any cached page may contain the message. An erasure needs
+    // nothing more here, because #applyErasure() updates the drafts and has all cached pages deleted.
+    if (kind === 'deleted' && value.conversationId === 0n)
+      updateAllCachedPages(store, account, this.#textChanges).catch(ignoreDatabaseError);
     if (kind !== 'messageChanged' || !value.message) return;
     this.drafts.onTextChanged(value.message);
-    const { store, account } = this.#context;
     const name = cachedPageName(account, value.message.conversationId);
     updateCachedPage(store, name, this.#textChanges).catch(ignoreDatabaseError);
   }

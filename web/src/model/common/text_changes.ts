@@ -1,5 +1,6 @@
 // Remembers the edits and deletions that this tab has received, and applies them to copies of messages that no
-// timeline keeps up to date: search results, pins, saved messages, the quotes in the outbox, and cached pages.
+// timeline keeps up to date: search results, pins, saved messages, shared files, the quotes in the outbox, and cached
+// pages.
 //
 // The changes are remembered, and not only passed on, because a copy can arrive after the event that outdates it. For
 // example, a node may read a search result before a deletion, and its response may arrive after the deletion's event.
@@ -12,7 +13,7 @@ import {
   type WatchResponse,
 } from '../../gen/parley/v1/api_pb';
 import type { QuotedMessage } from '../contract/messages';
-import { newerCopy, quoteOf, withDetails } from './message_versions';
+import { mapQuotes, newerCopy, quoteOf, unavailableQuote } from './message_versions';
 
 // These two limits bound the memory of a tab that stays open for a long time.
 export const kMaxTextChanges = 10_000;
@@ -20,6 +21,9 @@ export const kMaxRememberedChars = 4_000_000;
 
 export const changesText = ({ change }: MessageChanged): boolean =>
   change === MessageChange.EDITED || change === MessageChange.RETRACTED;
+
+const changesContent = (event: MessageChanged): boolean =>
+  changesText(event) || event.change === MessageChange.FILE_DELETED;
 
 interface TextChange {
   readonly position: bigint;
@@ -39,12 +43,15 @@ export class TextChanges {
   readonly #revision = signal(0); // Increases whenever a change is added to `#latest`.
   #rememberedChars = 0; // The total length of the texts in `#latest`.
 
-  // Must be called with every event. Returns whether the event has edited or deleted a message.
+  // Must be called with every event. Returns whether the event has edited or deleted a message, or deleted a file.
   apply({ event: { case: kind, value }, position }: WatchResponse): boolean {
     // These two events remove messages without listing them.
     if (kind === 'accountGone' || (kind === 'roomChanged' && value.roomDeleted)) this.reset();
+    // An erasure lists the messages that have lost replies or reactions, but not their new numbers, so open lists must
+    // be loaded again. The remembered changes stay valid.
+    if (kind === 'deleted' && value.changedMessageIds.length > 0) this.generation.value += 1;
     if (kind === 'deleted') this.#record(value.messageIds, { position });
-    else if (kind === 'messageChanged' && value.message && changesText(value))
+    else if (kind === 'messageChanged' && value.message && changesContent(value))
       this.#record([value.message.id], { position, message: value.message });
     else return false;
     return true;
@@ -72,23 +79,15 @@ export class TextChanges {
   message(copy: Message, readAt = 0n): Message | undefined {
     const change = this.#changeOf(copy.id, readAt);
     const message = change ? change.message && newerCopy(copy, change.message) : copy;
-    if (!message?.details) return message;
-    const { replyTo, thread } = message.details;
-    const quote = replyTo && this.quote(replyTo, readAt);
-    const lastReply = thread?.lastReply && this.quote(thread.lastReply, readAt);
-    if (quote === replyTo && lastReply === thread?.lastReply) return message;
-    return withDetails(message, {
-      ...(quote && { replyTo: quote }),
-      ...(thread && lastReply && { thread: { ...thread, lastReply } }),
-    });
+    return message && mapQuotes(message, (quote) => this.quote(quote, readAt));
   }
 
-  // Returns the quote with the quoted message's newest text. If the user can no longer see that message, the result
-  // has neither a sender nor a text, like the quote that a node would return.
+  // Returns the quote with the quoted message's newest text, or without a sender and a text if the user can no longer
+  // see that message.
   quote<T extends QuotedMessage>(copy: T, readAt = 0n): T {
     const change = this.#changeOf(copy.messageId, readAt);
     if (!change || copy.sender === '') return copy;
-    if (!change.message) return { ...copy, sender: '', senderId: 0n, text: '' };
+    if (!change.message) return unavailableQuote(copy);
     const { text } = quoteOf(change.message);
     return text === copy.text ? copy : { ...copy, text };
   }

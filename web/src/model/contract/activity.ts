@@ -2,7 +2,7 @@
 // preferences.
 import type { ReadonlySignal } from '@preact/signals';
 
-import type { ListPage, Outcome } from './common';
+import type { ListPage, LiveHit, Outcome } from './common';
 import type { ConversationRef, ShownMessage } from './messages';
 
 // Why an activity item exists:
@@ -17,11 +17,6 @@ export interface ListedMessage {
   readonly message: ShownMessage;
   readonly peer: ConversationRef;
 }
-
-// An entry of the search results, the pins or the saved messages. The signal follows the edits and deletions of every
-// text that the entry shows, and holds undefined once the entry no longer belongs in its list. A view must discard its
-// entries and load them again when `Messages.listGeneration` changes.
-export type LiveHit<T extends ListedMessage> = ReadonlySignal<T | undefined>;
 
 // One entry of the Activity list. If `kind` is 'thread', `message` is the thread's first message, and
 // `message.thread` summarizes the replies.

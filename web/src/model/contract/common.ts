@@ -1,4 +1,5 @@
 // Types that all parts of the interface between the model and the views share.
+import type { ReadonlySignal } from '@preact/signals';
 
 // The result of a user action. On failure, `unknown` means that the action may still have taken effect.
 // `reason` is the reason from ErrorInfo, or one that the web app sets, such as UNAVAILABLE or SIGNED_OUT.
@@ -25,3 +26,8 @@ export interface ListPage<T> {
   readonly next?: string; // The token of the next page. Empty or absent on the last page.
   readonly warning?: string; // Explains to the user why the list may be incomplete.
 }
+
+// An entry of the search results, the pins, the saved messages or the shared files. The signal follows the edits and
+// deletions of everything that the entry shows, and holds undefined once the entry no longer belongs in its list. A
+// view must discard its entries and load them again when `Messages.listGeneration` changes.
+export type LiveHit<T> = ReadonlySignal<T | undefined>;

@@ -1,7 +1,7 @@
 // The interface through which the views use files and pictures.
 import type { ReadonlySignal, Signal } from '@preact/signals';
 
-import type { ListPage, Outcome } from './common';
+import type { ListPage, LiveHit, Outcome } from './common';
 
 // A file's metadata. Only the sizes in bytes are verified. The other fields are whatever the sender claimed.
 export interface FileMetadata {
@@ -76,7 +76,7 @@ export interface Files {
   // Returns undefined if there is no such URL, or if it has expired or belongs to an earlier session.
   // Reactive: reads a signal.
   cachedUrl(id: bigint): string | undefined;
-  listShared(conversationId: bigint, page: string): Promise<Outcome<ListPage<SharedFile>>>;
+  listShared(conversationId: bigint, page: string): Promise<Outcome<ListPage<LiveHit<SharedFile>>>>;
   listUploads(page: string): Promise<Outcome<ListPage<ShownFile>>>;
   remove(id: bigint): Promise<Outcome>;
   storageUsage(): Promise<Outcome<StorageUsage>>;

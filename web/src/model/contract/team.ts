@@ -2,8 +2,8 @@
 // to logout.
 import type { ReadonlySignal } from '@preact/signals';
 
-import type { Activity, ListedMessage, LiveHit, Preferences, SavedMessages } from './activity';
-import type { ListPage, Outcome, Person } from './common';
+import type { Activity, ListedMessage, Preferences, SavedMessages } from './activity';
+import type { ListPage, LiveHit, Outcome, Person } from './common';
 import type { Files } from './files';
 import type { ConversationRef, QuotedMessage } from './messages';
 
@@ -113,8 +113,8 @@ export interface Messages {
   history(id: bigint): Promise<Outcome<MessageHistory>>;
   pinned(conversationId: bigint, page: string): Promise<Outcome<ListPage<LiveHit<SearchHit>>>>;
   search(query: string, page: string): Promise<Outcome<ListPage<LiveHit<SearchHit>>>>;
-  // Increases when the loaded search results, pins and saved messages can no longer be kept up to date, for example
-  // after missed events.
+  // Increases when the loaded search results, pins, saved messages and shared files can no longer be kept up to date,
+  // for example after missed events.
   readonly listGeneration: ReadonlySignal<number>;
 }
 

@@ -4,13 +4,14 @@ import type { DescMessage, DescMethodUnary, MessageInitShape } from '@bufbuild/p
 
 import type { FailoverCaller, CallOptions } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
-import { FileService } from '../../gen/parley/v1/api_pb';
-import { dateOf, type ClusterReader } from '../common/cluster_reader';
+import { FileService, type Message } from '../../gen/parley/v1/api_pb';
+import { dateOf, positionAsOf, type ClusterReader } from '../common/cluster_reader';
 import { isRaster, kChunk_bytes, kMaxInMemory_bytes, shownFile } from '../common/file_types';
 import { renameKeys } from '../common/names';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
-import type { Outcome } from '../contract/common';
-import type { Files, PictureSource, ShownFile } from '../contract/files';
+import type { TextChanges } from '../common/text_changes';
+import type { LiveHit, Outcome } from '../contract/common';
+import type { Files, PictureSource, SharedFile, ShownFile } from '../contract/files';
 import type { Store } from '../storage/store';
 import { kChunkTimeouts } from './chunk_uploader';
 import { ConcurrencyLimiter } from './concurrency_limiter';
@@ -47,16 +48,19 @@ export class ClusterFiles implements Files {
   readonly #caller: FailoverCaller;
   readonly #reader: ClusterReader;
   readonly #store: Store;
+  readonly #textChanges: TextChanges;
 
   constructor(
     caller: FailoverCaller,
     reader: ClusterReader,
     store: Store,
+    textChanges: TextChanges,
     readonly sentBytes: Files['sentBytes'],
   ) {
     this.#caller = caller;
     this.#reader = reader;
     this.#store = store;
+    this.#textChanges = textChanges;
   }
 
   close(): void {
@@ -124,11 +128,7 @@ export class ClusterFiles implements Files {
         stale,
       })),
       (response) => ({
-        items: response.messages.flatMap(({ id, sender, sentAt, details }) =>
-          (details?.files ?? [])
-            .filter(({ gone }) => !gone)
-            .map((file) => ({ ...shownFile(file), messageId: id, sender, at: dateOf(sentAt) })),
-        ),
+        items: response.messages.flatMap((copy) => this.#sharedFilesOf(copy, positionAsOf(response.asOf))),
         next: response.nextPageToken,
       }),
     );
@@ -171,6 +171,18 @@ export class ClusterFiles implements Files {
       };
     return toEmptyOutcome(
       this.#writeAvatar(roomId ? 'Room picture.jpg' : 'Profile picture.jpg', avatar.jpeg).then(set),
+    );
+  }
+
+  // Returns a list entry for each file of a message. An entry holds undefined once its file or the message is deleted.
+  #sharedFilesOf(copy: Message, readAt: bigint): LiveHit<SharedFile>[] {
+    const { id: messageId, sender, sentAt, details } = copy;
+    return (details?.files ?? []).map(({ id }) =>
+      this.#textChanges.live(() => {
+        const files = this.#textChanges.message(copy, readAt)?.details?.files;
+        const file = files?.find((each) => each.id === id && !each.gone);
+        return file && { ...shownFile(file), messageId, sender, at: dateOf(sentAt) };
+      }),
     );
   }
 

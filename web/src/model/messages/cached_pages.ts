@@ -23,3 +23,12 @@ export function updateCachedPage(store: Store, name: string, changes: TextChange
     });
   });
 }
+
+export async function updateAllCachedPages(
+  store: Store,
+  account: bigint,
+  changes: TextChanges,
+): Promise<void> {
+  for (const name of await store.cachedPageNames(account.toString()))
+    await updateCachedPage(store, name, changes);
+}

@@ -7,7 +7,7 @@ import { MessageSchema, MessageService, type AsOf, type Hit } from '../../gen/pa
 import { dateOf, positionAsOf, type ClusterReader } from '../common/cluster_reader';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
 import type { TextChanges } from '../common/text_changes';
-import type { LiveHit } from '../contract/activity';
+import type { LiveHit } from '../contract/common';
 import type { MessageLocation, Messages, SearchHit } from '../contract/team';
 import type { LinkedMessages } from './linked_messages';
 import { messageLister } from './shown_messages';

@@ -72,6 +72,7 @@ export interface Store {
   getCached(name: string): Promise<Uint8Array | undefined>;
   // Replaces a cached value with the result of `change`. Does nothing if no such value exists.
   updateCached(name: string, change: (bytes: Uint8Array) => Uint8Array): Promise<void>;
+  cachedPageNames(account: string): Promise<string[]>; // Returns the names of the account's cached pages of messages.
   // Deletes the account's cached data, or only its cached pages of messages. The outbox is kept.
   clearCache(account: string, onlyMessages?: boolean): Promise<void>;
 }
@@ -199,6 +200,11 @@ class DatabaseStore {
     });
   }
 
+  cachedPageNames(account: string): Promise<string[]> {
+    const range = IDBKeyRange.bound(...cacheRange(account, true));
+    return this.#run<string[]>('kept', 'readonly', (store) => store.getAllKeys(range));
+  }
+
   async clearCache(account: string, onlyMessages?: boolean): Promise<void> {
     const range = IDBKeyRange.bound(...cacheRange(account, onlyMessages));
     await this.#run('kept', 'readwrite', (store) => store.delete(range));
@@ -279,6 +285,10 @@ class FallbackStore implements Store {
     return this.#saved.updateCached(name, change);
   }
 
+  cachedPageNames(account: string): Promise<string[]> {
+    return this.#saved.cachedPageNames(account);
+  }
+
   clearCache(account: string, onlyMessages?: boolean): Promise<void> {
     return this.#saved.clearCache(account, onlyMessages);
   }
@@ -325,6 +335,10 @@ class MemoryStore implements Store {
     const bytes = this.#bytes.get(name);
     if (bytes) this.#bytes.set(name, change(bytes));
     return Promise.resolve();
+  }
+  cachedPageNames(account: string): Promise<string[]> {
+    const [first, last] = cacheRange(account, true);
+    return Promise.resolve([...this.#bytes.keys()].filter((name) => name >= first && name <= last));
   }
   clearCache(account: string, onlyMessages?: boolean): Promise<void> {
     const [first, last] = cacheRange(account, onlyMessages);

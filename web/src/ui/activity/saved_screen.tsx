@@ -1,7 +1,7 @@
 // The Saved screen: the messages that the user has saved for later.
 import { IconButton } from '../controls/form_controls';
+import { HitList } from '../controls/hit_list';
 import { CloseIcon } from '../controls/icons';
-import { HitList } from '../search/hit_list';
 import { HitRow } from '../search/hit_row';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';

@@ -4,8 +4,8 @@ import { showsInline } from '../../model/common/file_types';
 import type { ShownFile } from '../../model/contract/files';
 import { Dialog } from '../controls/dialog';
 import { IconButton } from '../controls/form_controls';
+import { HitList } from '../controls/hit_list';
 import { EyeIcon } from '../controls/icons';
-import { PagedList } from '../controls/paged_list';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 import { dateTimeLabel } from '../text/time_format';
@@ -23,12 +23,12 @@ export function SharedFiles({ conversationId }: { readonly conversationId: bigin
   return (
     <Dialog title="Pictures and files" close={close}>
       <div class="dialog-body">
-        <PagedList
+        <HitList
           loadPage={(page) => files.listShared(conversationId, page)}
           deps={[conversationId]}
           emptyText="No files yet. Use the paper clip to attach one, or drop or paste it into the conversation."
           row={(file) => (
-            <li>
+            <li key={[file.messageId, file.id].join()}>
               <FileCard
                 file={file}
                 note={[file.sender, file.at && dateTimeLabel(file.at)].join(' · ')}

@@ -1,8 +1,8 @@
 // The dialog that lists a conversation's pinned messages.
 import { Dialog } from '../controls/dialog';
+import { HitList } from '../controls/hit_list';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
-import { HitList } from './hit_list';
 import { HitRow } from './hit_row';
 
 export function Pins({ conversationId }: { readonly conversationId: bigint }) {

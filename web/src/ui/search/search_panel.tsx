@@ -3,11 +3,11 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ConversationRow } from '../../model/contract/app';
 import { useRoomTitle } from '../controls/avatar';
 import { IconButton } from '../controls/form_controls';
+import { HitList } from '../controls/hit_list';
 import { CloseIcon, SearchIcon } from '../controls/icons';
 import { isComposingInput } from '../controls/keyboard';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
-import { HitList } from './hit_list';
 import { HitRow } from './hit_row';
 
 const kHints = [

@@ -1,0 +1,26 @@
+// A list of search results, pins, saved messages or shared files, which follows edits and deletions.
+import type { ComponentChildren } from 'preact';
+import type { ListPage, LiveHit, Outcome } from '../../model/contract/common';
+import { useTeam } from '../state/team_context';
+import { PagedList } from './paged_list';
+
+interface HitListProps<T> {
+  readonly loadPage: (page: string) => Promise<Outcome<ListPage<LiveHit<T>>>>;
+  readonly deps: readonly unknown[];
+  readonly emptyText: string;
+  readonly row: (hit: T) => ComponentChildren;
+  readonly footer?: (hits: readonly T[]) => ComponentChildren;
+}
+
+export function HitList<T>({ row, footer, ...list }: HitListProps<T>) {
+  // The generation is a key and not one of `deps`, because PagedList keeps showing its old items during a reload.
+  return (
+    <PagedList
+      key={useTeam().messages.listGeneration.value}
+      {...list}
+      isShown={(hit) => hit.value !== undefined}
+      row={(hit) => hit.value && row(hit.value)}
+      footer={(hits) => footer?.(hits.flatMap((hit) => hit.value ?? []))}
+    />
+  );
+}
