@@ -5,8 +5,10 @@ import { Code } from '@connectrpc/connect';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import { MessageChange, WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
+import { quoteOf } from '../src/model/common/message_versions';
 import { kMaxRememberedChars, kMaxTextChanges, TextChanges } from '../src/model/common/text_changes';
 import type { LiveHit } from '../src/model/contract/common';
+import { kMaxShownMessages } from '../src/model/contract/messages';
 import type { SearchHit, Team } from '../src/model/contract/team';
 import { cachedPageName } from '../src/model/messages/cached_pages';
 import { openStore } from '../src/model/storage/store';
@@ -141,16 +143,24 @@ test('open lists must be loaded again if the reload after an erasure overtakes t
   await until(() => chat.team.messages.listGeneration.value > before, 'the next generation');
 });
 
-test('open lists must be loaded again if an erasure removes a reply from a thread, but not otherwise', async () => {
-  const { chat, id: threadId } = await setUp();
-  const before = chat.team.messages.listGeneration.value;
-  changes.erased(chat, chat.post('Another message'));
-  await eventsReceived(chat);
-  expect(chat.team.messages.listGeneration.value).toBe(before);
-  changes.erased(chat, chat.post('A reply', { threadId }));
-  await eventsReceived(chat);
-  expect(chat.team.messages.listGeneration.value).toBe(before + 1);
-});
+// The pins are left out, because the fake cluster lists pins only if every message is pinned.
+test.each(['saved messages', 'search results'] as const)(
+  'a list of %s is loaded again only if an erasure removes a reply to a listed message',
+  async (list) => {
+    const { chat, id: threadId } = await setUp();
+    const reply = chat.post('A reply', { threadId });
+    const otherReply = chat.post('Another reply', { threadId: chat.post('Another thread') });
+    await eventsReceived(chat);
+    await openList(chat, list);
+    const before = chat.team.messages.listGeneration.value;
+    changes.erased(chat, otherReply);
+    await eventsReceived(chat);
+    expect(chat.team.messages.listGeneration.value).toBe(before);
+    changes.erased(chat, reply);
+    await eventsReceived(chat);
+    expect(chat.team.messages.listGeneration.value).toBe(before + 1);
+  },
+);
 
 describe('the remembered changes', () => {
   const quote = { messageId: 1n, sender: 'bob', senderId: 2n, text: '(message deleted)' };
@@ -310,5 +320,38 @@ test.each(['open', 'closed'])(
     timeline.close(); // An open timeline writes its messages to the cache when it is closed.
     await expect.poll(() => cachedText(chat, conversationId), kPolling).not.toContain(kSecret);
     expect(await cachedText(chat, conversationId)).toContain('Agreed');
+  },
+);
+
+test("a deletion removes the text from the quote in an open thread's first message", async () => {
+  const { chat, id } = await setUp();
+  const threadId = chat.post('Agreed');
+  chat.server.find(threadId)!.details!.replyTo = quoteOf(chat.server.find(id)!);
+  const thread = await loaded(chat.tab.app.openThread(chat.peer, threadId));
+  expect(thread.firstMessage.value?.replyTo?.text).toBe(kSecret);
+  changes.erased(chat, id);
+  await eventsReceived(chat);
+  expect(thread.firstMessage.value?.replyTo?.text).toBe('');
+});
+
+// A message's dialogs and the picture viewer use latestCopy() to decide whether they must close.
+test.each(['conversation', 'thread'])(
+  'a %s reports the deletion of a message that new messages have pushed out of the shown range',
+  async (kind) => {
+    const { chat, id } = await setUp();
+    const isThread = kind === 'thread';
+    const timeline = await (isThread ? loaded(chat.tab.app.openThread(chat.peer, id)) : chat.open());
+    const message = timeline.messages.value[0]!;
+    for (let count = 0; count <= kMaxShownMessages; ++count)
+      chat.post('More', isThread ? { threadId: id } : {});
+    await eventsReceived(chat);
+    expect(bodies(timeline)).not.toContain(kSecret);
+    expect(timeline.latestCopy(message)?.body).toBe(kSecret);
+    changes.retracted(chat, id);
+    await eventsReceived(chat);
+    expect(timeline.latestCopy(message)?.retracted).toBe(true);
+    changes.erased(chat, id);
+    await eventsReceived(chat);
+    expect(timeline.latestCopy(message)).toBeUndefined();
   },
 );

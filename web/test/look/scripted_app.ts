@@ -107,6 +107,9 @@ export class ScriptedTimeline implements Timeline {
     this.all = this.all.map(apply);
     this.messages.value = this.messages.value.map(apply);
   }
+  latestCopy({ key }: ShownMessage): ShownMessage | undefined {
+    return [...this.messages.value, ...this.all].find((message) => message.key === key);
+  }
   async loadOlder(): Promise<void> {
     if (this.loading.value !== null || !this.hasOlder.value) return;
     this.loading.value = 'older';

@@ -104,12 +104,13 @@ export class StoredPreferences implements Preferences {
         toOutcome(
           reader.read(methods.listSavedMessages, (stale) => ({ pageToken, stale })),
           ({ messages, nextPageToken, asOf }) => ({
-            items: messages.map((copy) =>
-              textChanges.live(() => {
+            items: messages.map((copy) => {
+              textChanges.recordListed(copy);
+              return textChanges.live(() => {
                 const message = textChanges.message(copy, positionAsOf(asOf));
                 return message && listed(message);
-              }),
-            ),
+              });
+            }),
             next: nextPageToken,
           }),
         ),

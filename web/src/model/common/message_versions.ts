@@ -83,6 +83,10 @@ export function mapQuotes(message: Message, update: (quote: Quote) => Quote): Me
 export const withQuoteUpdated = (message: Message, changed: Message): Message =>
   mapQuotes(message, (quote) => (quote.messageId === changed.id ? quoteOf(changed) : quote));
 
+// Removes the sender and the text from `message`'s quotes of deleted messages.
+export const withQuotesUnavailable = (message: Message, deletedIds: ReadonlySet<bigint>): Message =>
+  mapQuotes(message, (quote) => (deletedIds.has(quote.messageId) ? unavailableQuote(quote) : quote));
+
 // Counts `reply` in the summary of the thread that `first` starts. Replies must be passed in log order. A
 // reply that the summary already includes changes nothing.
 export function withReplyCounted(first: Message, reply: Message): Message {

@@ -41,15 +41,17 @@ export class TextChanges {
   readonly generation = signal(0);
   readonly #latest = new Map<bigint, TextChange>(); // The latest change of each message, by message id.
   readonly #revision = signal(0); // Increases whenever a change is added to `#latest`.
+  readonly #listedThreads = new Set<bigint>(); // The ids of the threads that lists have loaded in this generation.
   #rememberedChars = 0; // The total length of the texts in `#latest`.
 
   // Must be called with every event. Returns whether the event has edited or deleted a message, or deleted a file.
   apply({ event: { case: kind, value }, position }: WatchResponse): boolean {
     // These two events remove messages without listing them.
     if (kind === 'accountGone' || (kind === 'roomChanged' && value.roomDeleted)) this.reset();
-    // An erasure lists the messages that have lost replies or reactions, but not their new numbers, so open lists must
-    // be loaded again. The remembered changes stay valid.
-    if (kind === 'deleted' && value.changedMessageIds.length > 0) this.generation.value += 1;
+    // An erasure names the messages that have lost replies, but not their new numbers of replies. A list that shows
+    // such a message must be loaded again. The remembered changes stay valid.
+    if (kind === 'deleted' && value.changedMessageIds.some((id) => this.#listedThreads.has(id)))
+      this.#reloadLists();
     if (kind === 'deleted') this.#record(value.messageIds, { position });
     else if (kind === 'messageChanged' && value.message && changesContent(value))
       this.#record([value.message.id], { position, message: value.message });
@@ -62,7 +64,12 @@ export class TextChanges {
   reset(): void {
     this.#latest.clear();
     this.#rememberedChars = 0;
-    this.generation.value += 1;
+    this.#reloadLists();
+  }
+
+  // Must be called with each message of a list that shows the numbers of replies.
+  recordListed({ id, details }: Message): void {
+    if (details?.thread) this.#listedThreads.add(id);
   }
 
   // Returns a signal with the result of `build`, which runs again after each edit or deletion. `build` should
@@ -90,6 +97,11 @@ export class TextChanges {
     if (!change.message) return unavailableQuote(copy);
     const { text } = quoteOf(change.message);
     return text === copy.text ? copy : { ...copy, text };
+  }
+
+  #reloadLists(): void {
+    this.#listedThreads.clear();
+    this.generation.value += 1;
   }
 
   #changeOf(messageId: bigint, readAt: bigint): TextChange | undefined {

@@ -162,6 +162,9 @@ export interface Timeline {
   // The key of the message above which the "New messages" divider is drawn. This is the first message that
   // was unread on opening, until jumpToFirstUnread() or markUnread() moves the divider.
   readonly firstUnreadKey: ReadonlySignal<string | null>;
+  // Returns the current state of a message that `messages` has contained, even if the message has since moved out of
+  // the shown range. Returns undefined if the message is no longer loaded, which normally means that it was deleted.
+  latestCopy(message: ShownMessage): ShownMessage | undefined;
   loadOlder(): Promise<void>;
   loadNewer(): Promise<void>;
   jumpToNewest(): Promise<void>;

@@ -39,8 +39,9 @@ async function locate(
 // a retracted message loses its pin and matches no search.
 function hitLister(account: bigint, changes: TextChanges) {
   const listed = messageLister(account);
-  return ({ message: copy, before, after }: Partial<Hit>, asOf: AsOf | undefined): LiveHit<SearchHit> =>
-    changes.live(() => {
+  return ({ message: copy, before, after }: Partial<Hit>, asOf: AsOf | undefined): LiveHit<SearchHit> => {
+    if (copy) changes.recordListed(copy);
+    return changes.live(() => {
       const readAt = positionAsOf(asOf);
       const message = copy && changes.message(copy, readAt);
       if (!message || message.details?.retracted) return undefined;
@@ -50,6 +51,7 @@ function hitLister(account: bigint, changes: TextChanges) {
         after: after && changes.quote(after, readAt),
       };
     });
+  };
 }
 
 export function createMessages(

@@ -7,10 +7,9 @@
 // newest message advances to include each new message. Any other range keeps showing the same messages.
 import type { Message } from '../../gen/parley/v1/api_pb';
 import {
-  mapQuotes,
   newerCopy,
   threadIdOf,
-  unavailableQuote,
+  withQuotesUnavailable,
   withQuoteUpdated,
   withReplyCounted,
 } from '../common/message_versions';
@@ -171,9 +170,7 @@ export class MessageWindow {
       this.all.slice(0, end).filter((message) => ids.has(message.id)).length;
     const rest = this.all
       .filter((message) => !ids.has(message.id))
-      .map((message) =>
-        mapQuotes(message, (quote) => (ids.has(quote.messageId) ? unavailableQuote(quote) : quote)),
-      );
+      .map((message) => withQuotesUnavailable(message, ids));
     if (this.all.every((message, at) => message === rest[at])) return this;
     return new MessageWindow(
       rest,

@@ -14,7 +14,13 @@ import { CallError } from '../../api/errors';
 import { isLateActivity } from '../activity/activity_events';
 import { markedUnreadBy } from '../activity/read_state';
 import { clusterIdOf, kMaxPosition, positionAsOf, type ResponseSource } from '../common/cluster_reader';
-import { newerCopy, threadIdOf, withQuoteUpdated, withReplyCounted } from '../common/message_versions';
+import {
+  newerCopy,
+  threadIdOf,
+  withQuotesUnavailable,
+  withQuoteUpdated,
+  withReplyCounted,
+} from '../common/message_versions';
 import { toEmptyOutcome } from '../common/outcomes';
 import { Refetcher, type Fetched } from '../common/refetcher';
 import { changesText } from '../common/text_changes';
@@ -39,7 +45,10 @@ const kNoSource: ResponseSource = { clusterId: '', position: kMaxPosition };
 
 function withEvent(first: Message, { event }: WatchResponse): Message | undefined {
   if (event.case === 'message') return withReplyCounted(first, event.value);
-  if (event.case === 'deleted' && event.value.messageIds.includes(first.id)) return undefined;
+  if (event.case === 'deleted') {
+    const ids = new Set(event.value.messageIds);
+    return ids.has(first.id) ? undefined : withQuotesUnavailable(first, ids);
+  }
   const changed = event.case === 'messageChanged' ? event.value.message : undefined;
   return changed ? withQuoteUpdated(newerCopy(first, changed), changed) : first;
 }
@@ -79,6 +88,10 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
   // target to `position`.
   override restart(position: bigint): void {
     void this.#refetcher.restart(position);
+  }
+
+  override latestCopy(message: ShownMessage): ShownMessage | undefined {
+    return message.id === this.threadId ? this.firstMessage.value : super.latestCopy(message);
   }
 
   setFollowing(isFollowing: boolean): Promise<Outcome> {

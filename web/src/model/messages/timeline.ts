@@ -248,6 +248,12 @@ export class ConversationTimeline implements Timeline {
 
   // ---- Moving through the messages ----
 
+  latestCopy({ key, id }: ShownMessage): ShownMessage | undefined {
+    if (id === undefined) return this.messages.value.find((message) => message.key === key);
+    const message = this.#loaded.shown.value.find(id) ?? this.#loaded.mainWindow.value.find(id);
+    return message && this.shown.ofMessage(message);
+  }
+
   loadOlder(): Promise<void> {
     return this.#loader.loadOlder();
   }

@@ -84,15 +84,14 @@ function useViewerControls(pictures: readonly ShownFile[], first: ShownFile, clo
   return { at, go, zoom, setZoom, stageProps: { ref: stage, onPointerDown, onPointerUp } };
 }
 
-export function PictureViewer({
-  first,
-  candidates,
-  close,
-}: {
+interface PictureViewerProps {
   readonly first: ShownFile;
   readonly candidates: readonly ShownFile[];
+  readonly onShown?: (file: ShownFile) => void;
   readonly close: () => void;
-}) {
+}
+
+export function PictureViewer({ first, candidates, onShown, close }: PictureViewerProps) {
   const { files } = useTeam();
   // The viewer shows the pictures that existed when it was opened, except those that have been deleted since.
   const [initial] = useState(() =>
@@ -103,7 +102,8 @@ export function PictureViewer({
   const { at, go, zoom, setZoom, stageProps } = useViewerControls(pictures, first, close);
   const file = pictures[at];
   useLayoutEffect(() => {
-    if (!file) close();
+    if (file) onShown?.(file);
+    else close();
   }, [file]);
   if (!file) return null;
   // Returns the button for the previous or next picture. At the first or last picture it uses aria-disabled,

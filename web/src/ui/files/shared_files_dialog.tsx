@@ -16,6 +16,7 @@ import { PictureViewer } from './picture_viewer';
 export function SharedFiles({ conversationId }: { readonly conversationId: bigint }) {
   const { dialog, jumpTarget } = useView();
   const { files } = useTeam();
+  // The viewer's current picture. A reload of the list creates a new viewer, which then continues at this picture.
   const [viewed, setViewed] = useState<ShownFile>();
   const close = (): void => {
     dialog.value = null;
@@ -47,7 +48,14 @@ export function SharedFiles({ conversationId }: { readonly conversationId: bigin
             </li>
           )}
           footer={(items) =>
-            viewed && <PictureViewer first={viewed} candidates={items} close={() => setViewed(undefined)} />
+            viewed && (
+              <PictureViewer
+                first={viewed}
+                candidates={items}
+                onShown={setViewed}
+                close={() => setViewed(undefined)}
+              />
+            )
           }
         />
       </div>

@@ -1,6 +1,6 @@
 // Shows the dialog or the picture viewer that the user has opened from a message in a message list. Their
 // code is loaded on demand.
-import { useLayoutEffect } from 'preact/hooks';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
 import type { ShownMessage, Timeline } from '../../model/contract/messages';
 import { lazyComponent } from '../state/on_demand';
 import type { MessageActions } from './message_actions';
@@ -17,9 +17,9 @@ interface ListDialogsProps {
   readonly rules: ConversationRules;
 }
 
-// Whether the message has left the list, or has been deleted for everyone, since `before` was shown.
+// Whether the message has been removed, or has been deleted for everyone, since `before` was shown.
 function isDeletedSince(before: ShownMessage, timeline: Timeline): boolean {
-  const now = timeline.messages.value.find(({ key }) => key === before.key);
+  const now = timeline.latestCopy(before);
   return !now || (now.retracted === true && !before.retracted);
 }
 
@@ -30,11 +30,16 @@ export function ListDialogs({ timeline, actions, rules }: ListDialogsProps) {
   useLayoutEffect(() => {
     if (mustClose) openDialog.value = null;
   }, [mustClose, openDialog]);
+  // The viewer keeps the messages that were shown when it opened, because new messages can move the shown range.
+  const viewedMessages = useMemo(
+    () => timeline.messages.peek().filter(({ files }) => files),
+    [timeline, viewed.value],
+  );
   if (viewed.value)
     return (
       <PictureViewer
         first={viewed.value}
-        candidates={timeline.messages.value.flatMap(({ files = [] }) => files)}
+        candidates={viewedMessages.flatMap((message) => timeline.latestCopy(message)?.files ?? [])}
         close={() => {
           viewed.value = null;
         }}
