@@ -48,8 +48,9 @@ struct Argument {
   std::string name;
   Arity arity = Arity::one;
   std::string help;
-  ValueParser parse;          // Called once for each word.
-  std::string optional_with;  // The argument may be omitted if the option with this name is given a value.
+  ValueParser parse;            // Called once for each word.
+  std::string optional_with;    // The argument may be omitted if the option with this name is given a value.
+  std::string hint_if_missing;  // Advice that is appended to the error if the user omits the argument.
 };
 
 // A program, or one of its subcommands.

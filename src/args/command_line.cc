@@ -175,7 +175,18 @@ class CommandLineParser {
     }
     record_error(ErrorKind::unknown_command,
                  "unknown command \"" + word + "\"" +
-                     (names.empty() ? "" : fmt::format("; did you mean {}?", fmt::join(names, " or "))));
+                     (names.empty() ? misplaced_option_hint()
+                                    : fmt::format("; did you mean {}?", fmt::join(names, " or "))));
+  }
+
+  // A subcommand's option is unknown before the subcommand's name, so the parser takes the option's value for
+  // a command. Returns a hint about that mistake if the previous word was an unknown option.
+  [[nodiscard]] std::string misplaced_option_hint() const {
+    const auto& rejected = result_.unexpected_words;
+    if (rejected.empty() || rejected.back() != words_[word_index_ - 1]) {
+      return "";
+    }
+    return fmt::format("; if it is the value of {}, put that option after the command", rejected.back());
   }
 
   [[nodiscard]] bool text_is_next() const {
@@ -406,9 +417,11 @@ class CommandLineParser {
     if (argument_index_ < command.arguments.size() && words_in_argument_ == 0 &&
         command.arguments[argument_index_].arity != Arity::optional &&
         !result_.option_values.contains(command.arguments[argument_index_].optional_with)) {
+      const Argument& missing = command.arguments[argument_index_];
+      const std::string hint =
+          text_is_next() ? "use - to read it from standard input" : missing.hint_if_missing;
       record_error(ErrorKind::missing_required,
-                   command.arguments[argument_index_].name + " is required" +
-                       (text_is_next() ? "; use - to read it from standard input" : ""));
+                   missing.name + " is required" + (hint.empty() ? "" : "; " + hint));
     }
   }
 

@@ -122,6 +122,23 @@ TEST(Cli, UsageErrorsNameTheProblem) {
             "see parley --help and parley send --help\n");
 }
 
+// A shell drops an unquoted #room and the rest of the line, so the program receives no argument.
+TEST(Cli, AMissingConversationIsExplainedAsAnUnquotedRoom) {
+  const CliRunner cli("");
+  for (const char* const command : {"send", "history", "chat", "favorite", "join"}) {
+    EXPECT_THAT(cli.run({command}).err, HasSubstr("is required; if you typed #room, put it in quotes"))
+        << command;
+  }
+}
+
+TEST(Cli, AnOptionBeforeItsCommandIsExplained) {
+  const auto result = CliRunner("").run({"cluster", "--data", "n1", "doctor"});
+  EXPECT_EQ(result.exit_code, 2);
+  EXPECT_THAT(
+      result.err,
+      HasSubstr("unknown command \"n1\"; if it is the value of --data, put that option after the command"));
+}
+
 TEST(Cli, AWrongPasswordIsRefused) {
   const ScriptedServer server(with_log_in({}));
   const CliRunner cli(to_string(server.address()));

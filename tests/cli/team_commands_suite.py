@@ -197,6 +197,9 @@ class TeamCommands(unittest.TestCase):
                 (ann, ("room", "unmute", room), 2, "did you mean mute --undo?"),
                 (ann, ("me", "--name", "Ann", "Smith"), 2, "put it in quotes"),
                 (ann, ("history", room[1:]), 1, f"write '{room}'"),
+                (ann, ("history", "erased-1"), 1, "inbox lists the messages from deleted accounts"),
+                (ann, ("send", room, "hi", "--thread", 1), 0, "--thread was sent as part of the text"),
+                (admin, ("admin", "erase", bob.name, "--keep-messages"), 2, f"the existing account {bob.name}"),
                 (ann, ("leave", f"{bob.name},nobody"), 1, "nobody: Account does not exist"),
                 (bob, ("leave", f"{ann.name},outsider-bot"), 1, "not in a group with exactly these users"),
                 (ann, ("room", "add", f"{bob.name},{admin.name}", bob.name), 1, "open another group"),
@@ -208,6 +211,15 @@ class TeamCommands(unittest.TestCase):
                 (admin, ("admin", "disable", bob.name), 0, f"make-member {bob.name}")):
             with self.subTest(arguments):
                 self.assertIn(explanation, user.run(*arguments, code=code) + user.errors)
+
+    def test_chat_explains_a_room_name_without_its_hash_sign(self):
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.addCleanup(os.close, theirs)
+        done = subprocess.run([*self.ann.command, "chat", self.room[1:]], stdin=theirs, stdout=theirs, stderr=subprocess.PIPE,
+                              text=True, env=self.ann.environment, timeout=TIMEOUT_S)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn(f"write '{self.room}'", done.stderr)
 
     def test_a_command_fails_if_it_cannot_print_its_secret(self):
         admin = self.admin

@@ -246,7 +246,7 @@ class InteractiveChat final : public client::WatchHandler {
           "-- Enter sends. Arrow keys move the cursor and recall earlier lines.\n"
           "-- /help   show this help\n"
           "-- /quit   leave (or press Ctrl-D)\n"
-          "-- //text  send \"/text\"");
+          "-- //text  send \"/text\" (a bot that offers the command /text still runs it)");
       worker_->fetch_slash_commands();
     } else if (line->starts_with("//") && parse_slash_command(std::string_view(*line).substr(1))) {
       send(line->substr(1));
@@ -310,8 +310,11 @@ base::Result<ChatParties> look_up_direct_parties(CliContext& context, const std:
   v1::GetAccountRequest request;
   request.set_name(name);
   Progress progress("looking up " + base::escape_line(name));
-  const auto response = context.client().get_account(request, context.call_options(progress));
+  auto response = context.client().get_account(request, context.call_options(progress));
   if (!response) {
+    if (response.error().reason == "ACCOUNT_NOT_FOUND") {
+      response.error().message += room_name_hint(context, name);
+    }
     return std::unexpected(response.error());
   }
   return ChatParties{.own_id = context.profile().account_id,
@@ -367,9 +370,7 @@ void add_chat_command(Command& program) {
   const auto name = std::make_shared<std::string>();
   Command& command =
       add_command(program, "chat", "Chat interactively with a user or in a room", "parley chat bob");
-  command.arguments = {{.name = "NAME",
-                        .help = "An account name, '#room', or a group such as bob,cy",
-                        .parse = name_into(*name)}};
+  command.arguments = {conversation_argument(name_into(*name))};
   set_handler(command, [name](CliContext& context) { return run_chat(context, *name); });
 }
 

@@ -65,8 +65,12 @@ ExitCode erase_person(RpcHelper& rpc, const ErasureArgs& args) {
   if (args.erases_messages == args.keeps_messages) {
     return rpc.context().fail_usage("choose exactly one of --with-messages and --keep-messages");
   }
+  // A deleted account can have the same name as an existing one, so say which of the two is erased.
+  const std::string account = args.account_id == 0
+                                  ? "the existing account " + args.name
+                                  : fmt::format("the account {} (id {})", args.name, args.account_id);
   const std::string effect =
-      fmt::format("erases the account {} with {}", args.name,
+      fmt::format("erases {} with {}", account,
                   args.erases_messages ? "all its messages, files and direct conversations"
                                        : "the direct messages that it has received");
   if (const ExitCode code = confirm_erasure(rpc.context(), args, effect); code != ExitCode::done) {

@@ -59,14 +59,17 @@ std::expected<std::uint64_t, ExitCode> resolve_room_id(CliContext& context, cons
   return 0;
 }
 
-// If a room is called `name`, returns a hint that the user may have forgotten the '#'. Otherwise returns an
-// empty string.
-std::string room_name_hint(CliContext& context, const std::string& name) {
-  v1::GetRoomRequest request;
-  request.set_name(name);
-  const bool is_room =
-      context.client().read<v1::GetRoomResponse>(request, {.timeout = std::chrono::seconds(1)}).has_value();
-  return is_room ? fmt::format(" For the room, write '#{}' with the quotes.", name) : "";
+// Some options of `send` are recognized only before the text. Warns if the text ends with such an option,
+// because the user probably did not mean to send the option as text.
+void warn_about_option_in_text(const std::vector<std::string>& words) {
+  if (words.size() > 2) {
+    const std::string& option = words.rbegin()[1];
+    if (option == "--file" || option == "--thread" || option == "--reply-to") {
+      print_diagnostic(
+          fmt::format("{0}{1} was sent as part of the text; to use it as an option, put {1} before the text",
+                      option == "--file" ? "no file was sent, because " : "", option));
+    }
+  }
 }
 
 ExitCode send_request(CliContext& context, const SendOptions& options,
@@ -88,9 +91,8 @@ ExitCode send_request(CliContext& context, const SendOptions& options,
     print_line(fmt::format(
         "sent [{}] to {}", response.message().id(),
         base::escape_line(request.room_id() == 0 ? response.message().recipient() : options.recipient)));
-    if (options.files.empty() && options.words.size() > 2 && options.words.rbegin()[1] == "--file") {
-      print_diagnostic(
-          "no file was sent, because --file after the text is part of the text; put --file before the text");
+    if (options.files.empty()) {
+      warn_about_option_in_text(options.words);
     }
   });
   if (const auto* const done = std::get_if<client::Done<v1::SendMessageResponse>>(&outcome)) {
@@ -280,7 +282,8 @@ std::vector<std::string> format_page(const v1::ListMessagesResponse& page, const
 
 ExitCode report_list_error(CliContext& context, const ListOptions& options, base::Error error) {
   if (options.peer && error.reason == "ACCOUNT_NOT_FOUND") {
-    error.message += room_name_hint(context, *options.peer);
+    const std::string hint = room_name_hint(context, *options.peer);
+    error.message += hint.empty() ? " parley inbox lists the messages from deleted accounts too." : hint;
   }
   return context.fail(error);
 }
@@ -467,7 +470,8 @@ void add_send_command(Command& program) {
   command.arguments = {
       {.name = "NAME",
        .help = "The recipient: an account name, '#room', or a group such as bob,cy",
-       .parse = name_into(sending->recipient)},
+       .parse = name_into(sending->recipient),
+       .hint_if_missing = kUnquotedRoomHint},
       {.name = "TEXT",
        .arity = Arity::text,
        .help = "The message, 1 to 16384 bytes; - reads it from standard input; all words after -- are text",
@@ -514,9 +518,7 @@ void add_history_command(Command& program) {
   Command& history =
       add_command(program, "history", "List the messages of one conversation, oldest first",
                   "parley history bob --limit 20\n  parley history '#general' --since 2026-11-20");
-  history.arguments = {{.name = "NAME",
-                        .help = "An account name, '#room', or a group such as bob,cy",
-                        .parse = name_into(listing->peer.emplace())}};
+  history.arguments = {conversation_argument(name_into(listing->peer.emplace()))};
   add_list_options(history, *listing);
   history.options.insert(
       history.options.end(),

@@ -155,19 +155,15 @@ ExitCode show_or_set_quiet_hours(RpcHelper& rpc, const PreferenceArgs& args) {
   return rpc.write<v1::SetQuietHoursResponse>(request, quiet_hours_line(request));
 }
 
-Argument conversation_argument(const PreferenceArgsPtr& args, Arity arity) {
-  return {
-      .name = "NAME",
-      .arity = arity,
-      .help = "An account name, '#room', or a group such as bob,cy",
-      .parse = [args](const std::string& value) { return name_into(args->conversation.emplace())(value); }};
+ValueParser conversation_parser(const PreferenceArgsPtr& args) {
+  return [args](const std::string& value) { return name_into(args->conversation.emplace())(value); };
 }
 
 void add_notifications_command(Command& program, const PreferenceArgsPtr& args) {
   Command& command = add_command(program, "notifications", "Show or set which messages notify you",
                                  "parley notifications\n  parley notifications '#random' nothing");
   command.arguments = {
-      conversation_argument(args, Arity::optional),
+      conversation_argument(conversation_parser(args), Arity::optional),
       {.name = "LEVEL",
        .arity = Arity::optional,
        .help =
@@ -217,7 +213,7 @@ void add_preference_commands(Command& program) {
   add_quiet_hours_command(program, args);
   Command& favorite =
       add_command(program, "favorite", "Add a conversation to your favorites", "parley favorite '#general'");
-  favorite.arguments = {conversation_argument(args, Arity::one)};
+  favorite.arguments = {conversation_argument(conversation_parser(args))};
   favorite.options = {{.name = "--remove",
                        .value_name = {},
                        .help = "Remove the conversation from your favorites instead",

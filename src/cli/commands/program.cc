@@ -192,6 +192,14 @@ Command& add_command(Command& parent, const std::string& name, const std::string
       Command{.name = name, .help = help, .footer = "Example:\n  " + example});
 }
 
+Argument conversation_argument(ValueParser parse, Arity arity) {
+  return {.name = "NAME",
+          .arity = arity,
+          .help = "An account name, '#room', or a group such as bob,cy",
+          .parse = std::move(parse),
+          .hint_if_missing = kUnquotedRoomHint};
+}
+
 Option stale_option(bool& into) {
   return {
       .name = "--stale",

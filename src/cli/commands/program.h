@@ -11,6 +11,9 @@
 
 namespace parley::cli {
 
+// A shell treats an unquoted # as the start of a comment, so `parley join #ops` arrives without its argument.
+inline constexpr const char* kUnquotedRoomHint = "if you typed #room, put it in quotes";
+
 // Each of these functions adds one or more top-level commands to the program.
 void add_account_commands(Command& program);
 void add_second_factor_commands(Command& program);
@@ -54,6 +57,8 @@ void add_tls_commands(Command& cluster);
 // Adds a subcommand to `parent` and returns it. `example` appears at the end of the subcommand's help.
 Command& add_command(Command& parent, const std::string& name, const std::string& help,
                      const std::string& example);
+// Returns the argument NAME, which names a conversation: an account, a room or a group.
+[[nodiscard]] Argument conversation_argument(ValueParser parse, Arity arity = Arity::one);
 // Returns the --stale option, with which a command makes stale reads.
 [[nodiscard]] Option stale_option(bool& into);
 // Returns the --preview option, with which a command reads an open room that the user has not joined.

@@ -135,7 +135,8 @@ Command& add_room_command(Command& parent, const RoomArgsPtr& args, const std::s
       fmt::format("parley {}{} general{}", parent.name == "room" ? "room " : "", name, example_suffix));
   command.arguments = {{.name = "ROOM",
                         .help = "The room's name; quote it if you include the #",
-                        .parse = line_into(args->room)}};
+                        .parse = line_into(args->room),
+                        .hint_if_missing = kUnquotedRoomHint}};
   add_request_id_option(command, args->request_id);
   set_handler(command, with_rpc_helper(args, run));
   return command;

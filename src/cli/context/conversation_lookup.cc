@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <set>
 
 #include "base/limits.h"
@@ -154,6 +155,14 @@ base::Result<std::uint64_t> find_conversation_id(CliContext& context, const std:
   request.set_name(name);
   const auto response = look_up<v1::GetRoomResponse>(context, request);
   return response ? base::Result<std::uint64_t>(response->room().id()) : std::unexpected(response.error());
+}
+
+std::string room_name_hint(CliContext& context, const std::string& name) {
+  v1::GetRoomRequest request;
+  request.set_name(name);
+  const bool is_room =
+      context.client().read<v1::GetRoomResponse>(request, {.timeout = std::chrono::seconds(1)}).has_value();
+  return is_room ? fmt::format(" For the room, write '#{}' with the quotes.", name) : "";
 }
 
 std::string typed_name_of(CliContext& context, const v1::Room& room) {

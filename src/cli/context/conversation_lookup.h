@@ -32,6 +32,10 @@ namespace parley::cli {
 // messages with that account.
 [[nodiscard]] base::Result<std::uint64_t> find_conversation_id(CliContext& context, const std::string& name);
 
+// If a room is called `name`, returns a hint that the user may have forgotten the '#'. Otherwise returns an
+// empty string.
+[[nodiscard]] std::string room_name_hint(CliContext& context, const std::string& name);
+
 // Returns the name that the user would type for `room`: the other members, as in "bob,cy", for a group, and
 // "#room" for any other room. A group also gets the "#room" form if one of its accounts is deleted or cannot
 // be found, because a list of names would then not identify the group. The result is not escaped.
