@@ -6,8 +6,8 @@ target_link_libraries(parley_cli_runner PUBLIC parley_options parley_base fmt::f
 parley_test(parley_cli_unit_test
   SOURCES
     bench_report_test.cc chat_transcript_test.cc cli_context_test.cc cluster_status_test.cc
-    interrupt_handler_test.cc line_layout_test.cc network_probes_test.cc notification_rules_test.cc profile_test.cc
-    progress_test.cc setup_plan_test.cc value_parsers_test.cc
+    interrupt_handler_test.cc line_layout_test.cc message_format_test.cc network_probes_test.cc
+    notification_rules_test.cc profile_test.cc progress_test.cc setup_plan_test.cc value_parsers_test.cc
   DEPENDS parley_cli)
 
 parley_test(parley_demo_test

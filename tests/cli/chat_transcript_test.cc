@@ -68,7 +68,7 @@ TEST(ChatTranscript, ReportsDeletionOnlyOfThePeersAccountId) {
   gone.mutable_account_gone()->set_account_id(9);
   EXPECT_EQ(transcript.line_for_event(gone), std::nullopt);
   gone.mutable_account_gone()->set_account_id(2);
-  EXPECT_THAT(transcript.line_for_event(gone), Optional(HasSubstr("bob deleted their account")));
+  EXPECT_THAT(transcript.line_for_event(gone), Optional(HasSubstr("the account bob was deleted")));
 }
 
 }  // namespace

@@ -28,8 +28,9 @@ TEST(ClusterStatus, NoteSaysHowManyVotersMayFailOrThatTheMajorityIsLost) {
   using ::testing::HasSubstr;
   EXPECT_THAT(note_with_working_voters(3), HasSubstr("the chat survives the loss of 1 of the voters"));
   EXPECT_THAT(note_with_working_voters(2), HasSubstr("the chat needs every working voter"));
-  EXPECT_THAT(note_with_working_voters(1),
-              HasSubstr("fewer than a majority of the voters are known to work"));
+  EXPECT_THAT(
+      note_with_working_voters(1),
+      HasSubstr("only nodes 1, 2, 3 can vote, and fewer than a majority of the voters are known to work"));
 }
 
 }  // namespace

@@ -127,7 +127,7 @@ class Membership(ProgramTest):
         self.add_others(machines)
         self.assertEqual(self.status(machines, 2)["clusterId"], self.status(machines, 1)["clusterId"])
         self.assert_no_warning(machines)
-        self.assertIn("voters: 1 of 2 nodes, and the chat needs every working voter",
+        self.assertIn("only node 1 can vote, and the chat needs every working voter; node 2 will vote when a third node joins",
                       self.parley("cluster", "status", "--data", machines.data_folder(1)))
 
     def test_enrolled_machine_that_waits_for_its_cluster_gets_no_advice_about_lost_data(self) -> None:

@@ -55,7 +55,7 @@ std::optional<std::string> ChatTranscript::line_for_event(const v1::WatchRespons
     return "-- " + format_event(event);
   }
   if (event.has_account_gone() && event.account_gone().account_id() == parties_.peer_id) {
-    return fmt::format("-- {} deleted their account", base::escape_line(parties_.peer));
+    return fmt::format("-- the account {} was deleted", base::escape_line(parties_.peer));
   }
   return std::nullopt;
 }

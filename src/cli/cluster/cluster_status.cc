@@ -95,28 +95,33 @@ std::string describe_tolerance(int spare_voters) {
                            : fmt::format("the chat survives the loss of {} of the voters", spare_voters);
 }
 
+// Returns text such as "node 2" or "nodes 1, 2".
+std::string list_nodes(const std::vector<std::uint32_t>& ids) {
+  return fmt::format("node{} {}", ids.size() == 1 ? "" : "s", fmt::join(ids, ", "));
+}
+
 // A cluster with learners may tolerate fewer failures than its number of nodes suggests. Returns a note that
 // says how many voters can fail, or an empty string if all nodes are voters.
 std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
   std::vector<std::uint32_t> learners;
-  int voters = 0;
+  std::vector<std::uint32_t> voters;
   int reachable_voters = 0;
   for (const v1::Node& node : status.nodes()) {
     if (node.suffrage() == v1::SUFFRAGE_LEARNER) {
       learners.push_back(node.id());
     } else {
-      ++voters;
+      voters.push_back(node.id());
       reachable_voters += node.healthy() || node.id() == status.node_id() ? 1 : 0;
     }
   }
   if (learners.empty()) {
     return "";
   }
-  const std::string tolerance = describe_tolerance(reachable_voters - (voters / 2 + 1));
-  return fmt::format("voters: {} of {} nodes, and {}; not voting until {}: node{} {}", voters,
-                     status.nodes_size(), tolerance,
-                     status.nodes_size() == 2 ? "a third node joins" : "connected and caught up",
-                     learners.size() == 1 ? "" : "s", fmt::join(learners, ", "));
+  const int majority = static_cast<int>(voters.size()) / 2 + 1;
+  return fmt::format(
+      "only {} can vote, and {}; {} will vote {}", list_nodes(voters),
+      describe_tolerance(reachable_voters - majority), list_nodes(learners),
+      status.nodes_size() == 2 ? "when a third node joins" : "after connecting and catching up");
 }
 
 // Returns the status of the node that claims to be leader in the highest term, or null if no node does.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/count_with_noun.h"
 #include "base/text/format_size.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/terminal/output.h"
@@ -29,6 +30,10 @@ std::string format_change(const v1::MessageChanged& changed) {
                                  "pinned",
                                  "unpinned",
                                  "deleted a file from"};
+  // A retraction has no actor if the message has expired, or if its author was erased.
+  if (changed.change() == v1::MESSAGE_CHANGE_RETRACTED && changed.actor().empty()) {
+    return fmt::format("[{}] was erased", changed.message().id());
+  }
   const std::string& detail =
       changed.change() == v1::MESSAGE_CHANGE_EDITED ? changed.message().body() : changed.emoji();
   return fmt::format("{} {} [{}]{}{}",
@@ -46,15 +51,18 @@ std::string format_change(const v1::RoomChanged& changed) {
     return fmt::format("you are no longer in room {}", room.id());
   }
   if (changed.change() == v1::MEMBER_CHANGE_UNSPECIFIED) {
-    return base::escape_line(fmt::format("{} updated the room #{}{}{}{}{}", changed.actor(), room.name(),
-                                         room.by_invitation() ? ", private" : "",
-                                         room.archived() ? ", archived" : "",
-                                         room.topic().empty() ? "" : ": ", room.topic()));
+    return base::escape_line(
+        fmt::format("{} updated the room #{}{}{}{}{}", changed.actor().empty() ? "Parley" : changed.actor(),
+                    room.name(), room.by_invitation() ? ", private" : "", room.archived() ? ", archived" : "",
+                    room.topic().empty() ? "" : ": ", room.topic()));
   }
-  constexpr std::array kVerbs = {"changed", "joined", "left", "became owner", "stopped being owner"};
-  return base::escape_line(fmt::format("#{}: {} {} (by {}); members: {}", room.name(),
-                                       changed.account_ids_size(), word_for(changed.change(), kVerbs),
-                                       changed.actor(), room.member_count()));
+  constexpr std::array kVerbs = {"changed in", "joined", "left", "gained ownership of", "lost ownership of"};
+  return base::escape_line(
+      fmt::format("{} {} #{}{}; the room has {}",
+                  base::count_with_noun(static_cast<std::uint64_t>(changed.account_ids_size()), "account"),
+                  word_for(changed.change(), kVerbs), room.name(),
+                  changed.actor().empty() ? "" : " (changed by " + changed.actor() + ")",
+                  base::count_with_noun(room.member_count(), "member")));
 }
 
 std::string format_change(const v1::PersonalChange& change) {
@@ -153,15 +161,15 @@ std::string format_event(const v1::WatchResponse& event) {
       }
       return fmt::format("deleted {}", id_list(event.deleted().message_ids()));
     case v1::WatchResponse::kAccountGone:
-      return fmt::format("{} deleted their account", base::escape_line(event.account_gone().name()));
+      return fmt::format("the account {} was deleted", base::escape_line(event.account_gone().name()));
     case v1::WatchResponse::kMessageChanged:
       return format_change(event.message_changed());
     case v1::WatchResponse::kRoomChanged:
       return format_change(event.room_changed());
     case v1::WatchResponse::kSeatChanged:
-      return fmt::format("room {} is read up to {}{}", event.seat_changed().room_id(),
+      return fmt::format("you have read room {} up to [{}]{}", event.seat_changed().room_id(),
                          event.seat_changed().read_up_to(),
-                         event.seat_changed().muted() ? ", and muted" : "");
+                         event.seat_changed().muted() ? ", and have muted the room" : "");
     case v1::WatchResponse::kProfileChanged:
       return fmt::format("{} updated their profile", base::escape_line(event.profile_changed().name()));
     case v1::WatchResponse::kPersonalChange:
