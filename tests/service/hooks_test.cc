@@ -116,6 +116,8 @@ TEST_F(Hooks, ALaggingNodeFindsANewTokenAndRefusesAReplacedOne) {
   EXPECT_EQ(refusal(User(), "PostToHook", post_fields(hook.secret(), R"({"text":"c"})")).reason,
             "HOOK_NOT_FOUND");
   api_.node.freeze_stale_reads(false);
+  EXPECT_EQ(api_.integrations.posts().size(), 2U)
+      << "a post with the old token is not a delivery of the hook";
 }
 
 TEST_F(Hooks, TheStateHoldsOnlyTheTokensHash) {

@@ -136,8 +136,12 @@ class HookPost : public std::enable_shared_from_this<HookPost> {
   }
 
   void fail(const base::Error& error) {
-    // If this node's state is unusable, the call is forwarded, and the leader records the result.
-    if (!node::is_state_broken(error)) {
+    // Two failures are not recorded:
+    // - If this node's state is unusable, the call is forwarded, and the leader records the result.
+    // - A stale read can find the hook by a token that has just been replaced. The state machine then refuses
+    //   the post with HOOK_NOT_FOUND. The sender has an invalid token, so the post is not a delivery of this
+    //   hook.
+    if (!node::is_state_broken(error) && error.reason != "HOOK_NOT_FOUND") {
       record({.problem = error.message});
     }
     call_->fail(error);
