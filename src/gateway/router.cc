@@ -61,10 +61,11 @@ Response error_with_status(unsigned status, const base::Error& error) {
   return response;
 }
 
-Response method_not_allowed(std::string_view allowed) {
+Response method_not_allowed(std::string_view allowed, std::string_view advice = {}) {
   Response response = error_with_status(
-      405, base::refused(base::Code::unimplemented, "METHOD_NOT_ALLOWED",
-                         fmt::format("This HTTP method is not allowed here. Allowed: {}.", allowed)));
+      405,
+      base::refused(base::Code::unimplemented, "METHOD_NOT_ALLOWED",
+                    fmt::format("This HTTP method is not allowed here. Allowed: {}.{}", allowed, advice)));
   response.add("Allow", std::string(allowed));
   return response;
 }
@@ -111,9 +112,10 @@ std::string suggested_advertise_address(std::string_view url) {
   return address ? base::origin_of(address->scheme, address->host_port) : std::string();
 }
 
-Response foreign_host_response(const Request& request) {
+Response foreign_host_response(const Request& request, bool requires_tls) {
   const auto host = request.header("host");
-  const char* const scheme = request.header("x-forwarded-proto") == "https" ? "https://" : "http://";
+  const char* const scheme =
+      requires_tls || request.header("x-forwarded-proto") == "https" ? "https://" : "http://";
   const std::string address = suggested_advertise_address(fmt::format("{}{}", scheme, host));
   std::string message = fmt::format("This node is not configured for the host name {}.", host);
   if (!address.empty()) {
@@ -203,7 +205,7 @@ void Router::handle_browser_request(const std::shared_ptr<Exchange>& exchange, R
   const auto verdict =
       exchange->is_operator() ? OriginPolicy::Verdict::allowed : origin_policy_->check(request);
   if (verdict == OriginPolicy::Verdict::foreign_host) {
-    exchange->respond(foreign_host_response(request));
+    exchange->respond(foreign_host_response(request, options_.tls_policy.requires_tls()));
   } else if (verdict == OriginPolicy::Verdict::foreign_origin) {
     exchange->respond(foreign_origin_response(request));
   } else if (request.path.starts_with(kApiPrefix) || request.path.starts_with(kHealthPrefix)) {
@@ -447,7 +449,9 @@ Response Router::make_rejection(const Request& head, unsigned status, const base
 
 Response Router::serve_health_or_web_app(const Request& request) {
   if (request.verb != Verb::get && request.verb != Verb::head) {
-    return method_not_allowed("GET, HEAD");
+    return method_not_allowed("GET, HEAD",
+                              " Check the path: an API call goes to /parley.v1.SERVICE/METHOD, and a post "
+                              "for a hook goes to /hooks/TOKEN.");
   }
   if (request.path == "/healthz") {
     return text_response(200, "application/json", "{\"alive\":true}");

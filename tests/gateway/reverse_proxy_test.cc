@@ -175,7 +175,9 @@ TEST_F(BehindProxy, UnstrippedPathPrefixIsRejectedWithExplanation) {
     EXPECT_EQ(not_found.status, 404) << path;
     EXPECT_THAT(not_found.body, HasSubstr("proxy_pass"));
   }
-  EXPECT_EQ(post_json("/" + kAccounts + "CreateAccount", kCreateEve).status, 405);
+  const auto misplaced_call = post_json("/" + kAccounts + "CreateAccount", kCreateEve);
+  EXPECT_EQ(misplaced_call.status, 405);
+  EXPECT_THAT(misplaced_call.body, HasSubstr("/parley.v1.SERVICE/METHOD"));
 }
 
 bool has_ipv6() {

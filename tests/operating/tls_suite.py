@@ -68,6 +68,9 @@ class Tls(ProgramTest):
             self.assertEqual(f"200 {version}", self.command(
                 "curl", "-sS", "--noproxy", "*", "--cacert", "tls/authority.crt", *options, "-o", "page",
                 "-w", "%{http_code} %{http_version}", f"https://localhost:{cluster.http[1]}/"))
+        self.assertIn("--advertise-http https://other.example", self.command(
+            "curl", "-sS", "--noproxy", "*", "--cacert", "tls/authority.crt", "-H", "Host: other.example",
+            f"https://localhost:{cluster.http[1]}/"))
         bench = json.loads(self.parley("--json", "--timeout", 60, "bench", "watch", "--seconds", 1, "--watchers", 8, "--warmup", 0))
         self.assertGreater(bench["acknowledged_per_s"], 0)
         leader = wait_until(cluster.leader, "a leader")
