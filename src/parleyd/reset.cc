@@ -46,7 +46,8 @@ int set_data_aside(const Options& options) {
     std::filesystem::remove(log, ignored);
   }
   if (aside->empty()) {
-    fmt::print("{} contains no data.\n", options.data_folder);
+    fmt::print("{} contains no data, so nothing was moved. To name another folder, use --data or --config.\n",
+               options.data_folder);
   } else {
     fmt::print("The data was moved to {}. Delete that folder when you no longer need it.\n", *aside);
   }

@@ -386,6 +386,7 @@ TEST(SafetySuite, J17_FlippedBitInLogStopsNodeAndNamesFile) {
   cluster.start(victim);
   ASSERT_TRUE(wait_until([&] { return !cluster.is_running(victim); })) << cluster.log(victim);
   EXPECT_THAT(cluster.log(victim), HasSubstr(damaged.filename().string()));
+  EXPECT_THAT(cluster.log(victim), HasSubstr("--set-aside"));
   EXPECT_NE(send_text(*client, "ann", "the others go on"), 0U);
 }
 

@@ -42,10 +42,11 @@ base::Result<SettingValues> read_inviter_settings(const std::string& file) {
   }
   for (const char* key : {"data", "tls", "advertise-http"}) {
     if (!settings->contains(key)) {
-      return refusal("NOT_SET_UP",
-                     fmt::format("this machine is not set up, because {} has no `{}`; run `parley "
-                                 "setup` first, or run this command on a member of the cluster",
-                                 file, key));
+      return refusal(
+          "NOT_SET_UP",
+          fmt::format("this machine is not set up for inviting others, because {} has no `{}`; run `parley "
+                      "setup` first, or run this command on another member of the cluster",
+                      file, key));
     }
   }
   return *settings;

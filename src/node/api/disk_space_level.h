@@ -42,6 +42,10 @@ class SpaceGauge {
     return level_;
   }
   [[nodiscard]] SpaceLevel level() const { return level_; }
+  // Returns the free space with which a disk that has this reserve leaves the level `critical`.
+  [[nodiscard]] static std::uint64_t bytes_to_recover(std::uint64_t reserve_bytes) {
+    return reserve_bytes / 2 * 3;
+  }
 
  private:
   static SpaceLevel level_for(std::uint64_t free_bytes, std::uint64_t reserve_bytes) {

@@ -348,6 +348,12 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
     }
   }
   auto opened = wal::Log::open(files, path + "/log", log_options);
+  if (!opened && opened.error().damage) {
+    return std::unexpected(
+        opened.error().describe() +
+        ". If the other nodes have a majority, run parleyd once with its usual settings and --set-aside, and "
+        "then start the node again. A single server must be restored from a backup.");
+  }
   if (!opened) {
     return std::unexpected(opened.error().disk ? describe_folder_error(path, *opened.error().disk)
                                                : opened.error().describe());

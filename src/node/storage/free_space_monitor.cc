@@ -54,11 +54,13 @@ void FreeSpaceMonitor::poll() {
   }
   reported_level_ = level;
   const Disk& fuller = log_level > state_level ? log_disk_ : state_disk_;
+  // The description is renewed only when the level changes, so it must not present its figure as current.
   on_change_({.level = level,
               .description = fmt::format(
-                  "the disk is full: {} MiB are free for {}, and {} MiB are reserved for essential writes",
+                  "the disk is full: {} MiB were free for {} when this was detected, and the node needs {} "
+                  "MiB of free space to recover",
                   fuller.free_bytes / kMebibyte, fuller.folder,
-                  std::max<std::uint64_t>(1, fuller.reserve_bytes / kMebibyte))});
+                  (SpaceGauge::bytes_to_recover(fuller.reserve_bytes) + kMebibyte - 1) / kMebibyte)});
 }
 
 // Returns false if the measurement failed. The disk then keeps its previous values.

@@ -52,8 +52,10 @@ void reject_append(CoreState& state, const Message& message, const AppendRequest
 bool append_entries(CoreState& state, const AppendRequest& request) {
   for (const Entry& entry : request.entries) {
     if (entry.index <= state.commit) {
-      base::ensure(state.log.term_at(entry.index).value_or(entry.term) == entry.term,
-                   "a committed entry must be the same in every leader's log");
+      base::ensure(
+          state.log.term_at(entry.index).value_or(entry.term) == entry.term,
+          "a committed entry must be the same in every leader's log; if the other nodes were started from "
+          "old copies of their data, do not wipe this node, because only it may have the newer entries");
       continue;
     }
     if (state.log.matches(entry.index, entry.term)) continue;

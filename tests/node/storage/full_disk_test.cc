@@ -91,7 +91,8 @@ TEST_F(FullDisk, LeaderHandsOverToNodeWithFreeSpace) {
   set_free_bytes({old}, kCritical_bytes);
   ASSERT_TRUE(wait_until([&] { return (leader_ = cluster_.wait_for_leader()) != old; }));
   EXPECT_TRUE(is_full(old));
-  EXPECT_THAT(cluster_.node(old).status().trouble, HasSubstr("the disk is full: 40 MiB are free"));
+  EXPECT_THAT(cluster_.node(old).status().trouble, HasSubstr("the disk is full: 40 MiB were free"));
+  EXPECT_THAT(cluster_.node(old).status().trouble, HasSubstr("needs 96 MiB of free space"));
   const auto written = cluster_.write(old, cluster_.message(anna_, anna_, "through the full one"));
   EXPECT_TRUE(written.has_value()) << written.error().message;
   set_free_bytes({old}, kAmple_bytes);
