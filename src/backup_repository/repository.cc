@@ -5,10 +5,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <future>
 #include <map>
 #include <tuple>
 
+#include "backup_repository/store/s3_address.h"
 #include "base/hex.h"
 
 namespace parley::backup_repository {
@@ -68,6 +70,18 @@ Result<Descriptor> read_descriptor_from(ObjectStore& store, const std::string& n
   return descriptor ? descriptor : about_object(store, name, descriptor.error());
 }
 
+// Returns the message for a location that has no repository. The usual cause is a mistake in the path.
+std::string describe_missing_repository(const std::string& location) {
+  const bool is_bucket = is_s3_location(location);
+  if (std::error_code ignored; !is_bucket && !std::filesystem::exists(location, ignored)) {
+    return location + " does not exist; check the path, and that its disk is mounted";
+  }
+  return fmt::format(
+      "{} holds no backups; if they are in a {} above or below it, name the one that contains {}", location,
+      is_bucket ? "prefix" : "folder",
+      std::string(is_bucket ? "the object " : "the file ") + kDescriptorName);
+}
+
 // Reads the descriptor from a manifest, for use when the descriptor object is missing or damaged. Every
 // manifest begins with a copy of it, so that the loss of one object cannot make all backups unreadable.
 Result<Descriptor> recover_descriptor(ObjectStore& store, const Error& damage, const std::stop_token& stop) {
@@ -82,7 +96,7 @@ Result<Descriptor> recover_descriptor(ObjectStore& store, const Error& damage, c
     }
   }
   return names->empty()
-             ? fail(ErrorKind::missing, store.location() + " holds no backups")
+             ? fail(ErrorKind::missing, describe_missing_repository(store.location()))
              : fail(ErrorKind::damaged, damage.message + ", and no backup has an intact copy of it");
 }
 
@@ -121,6 +135,22 @@ std::string make_backup_name(std::int64_t unix_s) {
 
 std::string manifest_object_name(std::string_view backup_name) {
   return std::string(kManifestFolder).append(backup_name);
+}
+
+bool is_unencrypted_repository(std::shared_ptr<ObjectStore> store) {
+  return Repository::open({.store = std::move(store)}, {}).has_value();
+}
+
+std::optional<BackupInFolder> find_backup_of_manifest(const std::string& path) {
+  std::error_code ignored;
+  const std::filesystem::path file = std::filesystem::canonical(path, ignored);
+  const std::filesystem::path folder = file.parent_path().parent_path();
+  const std::string name = file.filename();
+  if (!is_backup_name(name) || file != folder / manifest_object_name(name) ||
+      !std::filesystem::exists(folder / kDescriptorName, ignored)) {
+    return std::nullopt;
+  }
+  return BackupInFolder{folder, name};
 }
 
 Result<Repository> Repository::open(const RepositoryAccess& access, std::stop_token stop) {

@@ -31,6 +31,19 @@ struct ListedBackup {
 // Returns the name of the object that holds a backup's manifest.
 [[nodiscard]] std::string manifest_object_name(std::string_view backup_name);
 
+// Returns true if `store` holds a repository that opens without a key. After ErrorKind::wrong_key, this shows
+// whether the operator needs another key or none.
+[[nodiscard]] bool is_unencrypted_repository(std::shared_ptr<ObjectStore> store);
+
+struct BackupInFolder {
+  std::string folder;  // The repository's folder.
+  std::string name;
+};
+
+// Identifies the backup whose manifest is the file `path`, or returns nullopt if `path` is not a manifest in
+// a repository. An operator can easily mistake a manifest for a backup file.
+[[nodiscard]] std::optional<BackupInFolder> find_backup_of_manifest(const std::string& path);
+
 class Repository {
  public:
   // Opens an existing repository, and writes nothing. Fails with ErrorKind::missing if there is none. The

@@ -54,6 +54,7 @@ class Verifier {
       result_.damaged_backups.erase(name);
       result_.deleted_backups.insert(name);
     } else if (manifest.error().kind == ErrorKind::damaged) {
+      result_.damaged_manifests.insert(name);
       result_.damaged_backups.try_emplace(name,
                                           BackupDamage{.objects = 1, .example = manifest.error().message});
     } else {

@@ -23,6 +23,8 @@ struct Verification {
   std::uint64_t checked_objects = 0;
   std::uint64_t checked_bytes = 0;
   std::map<std::string, BackupDamage> damaged_backups;  // By the backup's name.
+  // The names of the damaged backups whose manifest is damaged. No later backup repairs a manifest.
+  std::set<std::string> damaged_manifests;
   // For each incomplete backup, the number of blobs that the chat could not supply when the backup was made.
   std::map<std::string, std::uint64_t> missing_blobs;
   // The backups that were deleted during the verification, normally by pruning. They do not count as damaged.

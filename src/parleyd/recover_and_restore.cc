@@ -144,6 +144,12 @@ bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
 using RestoreOutcome = std::expected<backup::Contents, std::string>;
 
 RestoreOutcome restore_from_file(const Options& options) {
+  if (const auto scheduled = backup_repository::find_backup_of_manifest(options.restore_file)) {
+    return std::unexpected(
+        fmt::format("{} is only a part of a scheduled backup; to restore that backup, use --restore {} "
+                    "--restore-name {}",
+                    options.restore_file, scheduled->folder, scheduled->name));
+  }
   if (!options.restore_name.empty()) {
     return std::unexpected(options.restore_file +
                            " is not a folder or an s3:// address, which --restore-name needs");
@@ -154,10 +160,16 @@ RestoreOutcome restore_from_file(const Options& options) {
                               options.id);
 }
 
-std::string advice_for_wrong_key(const backup_repository::RepositoryAccess& access) {
-  return access.secret.empty()
-             ? "give their key with --backup-key-file FILE"
-             : "remove that setting for unencrypted backups, or give the right key for encrypted ones";
+std::string explain_wrong_key(const backup_repository::RepositoryAccess& access) {
+  if (backup_repository::is_unencrypted_repository(access.store)) {
+    return fmt::format(
+        "the backups in {} are not encrypted; leave out --backup-key-file, and remove any backup-key-file "
+        "from the settings",
+        access.store->location());
+  }
+  return fmt::format("the backups in {} {}; give their key with --backup-key-file FILE",
+                     access.store->location(),
+                     access.secret.empty() ? "are encrypted" : "were encrypted with another key");
 }
 
 // Restores a scheduled backup from a folder or a bucket. The repository is opened first, so that a wrong key
@@ -170,7 +182,7 @@ RestoreOutcome restore_from_repository(const Options& options) {
   const auto repository =
       access ? backup_repository::Repository::open(*access, {}) : std::unexpected(access.error());
   if (access && !repository && repository.error().kind == backup_repository::ErrorKind::wrong_key) {
-    return std::unexpected(repository.error().message + "; " + advice_for_wrong_key(*access));
+    return std::unexpected(explain_wrong_key(*access));
   }
   const auto name = repository ? backup_repository::choose_backup(*repository, options.restore_name)
                                : std::unexpected(repository.error());

@@ -2,6 +2,7 @@
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
 #include <vector>
@@ -83,12 +84,13 @@ void print_backup_table(const std::vector<ListedBackup>& backups) {
   }
 }
 
-// Prints a line for each backup repository whose newest backup is not in `backups`. This happens, for
+// Prints a line for each backup repository whose newest backup is not in `names`. This happens, for
 // example, if the repository is a folder on another machine. Then prints the state of the scheduled backups:
 // any warning or failure, and the running or next backup.
-void print_backup_schedule(const v1::BackupStatus& schedule, const std::vector<ListedBackup>& backups) {
+void print_backup_schedule(const v1::BackupStatus& schedule, bool is_rehearsal,
+                           const std::vector<std::string>& names) {
   for (const v1::BackupPlace& place : schedule.places()) {
-    if (std::ranges::find(backups, place.newest_name(), &ListedBackup::name) == backups.end()) {
+    if (std::ranges::find(names, place.newest_name()) == names.end()) {
       print_line(fmt::format("Not listed here: node {} has {} in {}, the newest being {}.", place.node_id(),
                              base::count_with_noun(place.backups(), "backup"),
                              base::escape_line(place.location()), base::escape_line(place.newest_name())));
@@ -100,7 +102,11 @@ void print_backup_schedule(const v1::BackupStatus& schedule, const std::vector<L
   if (!schedule.last_error().empty()) {
     print_line("The last attempt failed: " + base::escape_line(schedule.last_error()));
   }
-  if (schedule.running_node_id() != 0) {
+  if (is_rehearsal) {
+    print_line(
+        "This cluster is a rehearsal, so it makes no backups. If it replaces the original cluster, run "
+        "`parley cluster confirm-restore`.");
+  } else if (schedule.running_node_id() != 0) {
     print_line(fmt::format("Node {} is making a backup now.", schedule.running_node_id()));
   } else if (schedule.has_next_at()) {
     print_line(fmt::format("The next backup is due at {}.", local_time(schedule.next_at())));
@@ -166,7 +172,17 @@ ExitCode report_verification(const CliContext& context, const Repository& reposi
           ? descriptor_damage->message + ", but the backups can be restored without it"
           : fmt::format("{} of {} {} damaged or incomplete", bad_backups,
                         base::count_with_noun(problems.size(), "backup"), bad_backups == 1 ? "is" : "are");
-  if (is_repair_requested || bad_backups == 0) {
+  const auto& damaged_manifests = verification.damaged_manifests;
+  if (!damaged_manifests.empty()) {
+    std::vector<std::string> objects;
+    for (const std::string& name : damaged_manifests) {
+      objects.push_back(repository.store().location() + "/" + backup_repository::manifest_object_name(name));
+    }
+    message += fmt::format("; a backup whose list of objects is damaged cannot be repaired, so delete {}",
+                           fmt::join(objects, " and "));
+  }
+  const bool has_other_damage = verification.damaged_backups.size() > damaged_manifests.size();
+  if ((is_repair_requested && has_other_damage) || bad_backups == 0) {
     message +=
         "; the next backup of the affected chat replaces the damaged objects that it still has (parley "
         "cluster backups now)";
@@ -202,7 +218,11 @@ ExitCode list_stored_backups(CliContext& context, const StoredBackups& stored) {
     print_backup_table(*backups);
   }
   if (stored.schedule) {
-    print_backup_schedule(*stored.schedule, *backups);
+    std::vector<std::string> names;
+    for (const ListedBackup& backup : *backups) {
+      names.push_back(backup.name);
+    }
+    print_backup_schedule(*stored.schedule, stored.is_rehearsal, names);
   }
   return ExitCode::done;
 }
@@ -221,7 +241,9 @@ ExitCode verify_stored_backups(CliContext& context, const StoredBackups& stored,
     progress.end();
     const ExitCode code = fail_with_repository_error(context, verification.error());
     if (stored.schedule && verification.error().kind == ErrorKind::missing && !context.json()) {
-      print_backup_schedule(*stored.schedule, {});
+      const auto present = repository ? repository->backup_names() : std::unexpected(repository.error());
+      print_backup_schedule(*stored.schedule, stored.is_rehearsal,
+                            present.value_or(std::vector<std::string>()));
     }
     return code;
   }

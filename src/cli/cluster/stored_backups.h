@@ -17,6 +17,7 @@ struct StoredBackups {
   // The status of the scheduled backups, as the node on this machine reports it. Absent unless that node is
   // running and uses the same backup location.
   std::optional<v1::BackupStatus> schedule;
+  bool is_rehearsal = false;  // True if that node's cluster is a rehearsal, which makes no backups.
 };
 
 [[nodiscard]] ExitCode list_stored_backups(CliContext& context, const StoredBackups& stored);

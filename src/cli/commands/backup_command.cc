@@ -2,9 +2,11 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <memory>
 
 #include "backup/interruptible_unpack.h"
+#include "backup_repository/repository.h"
 #include "base/hex.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
@@ -50,6 +52,18 @@ ExitCode report_backup(const CliContext& context, const std::string& file, const
 }
 
 ExitCode verify_backup(CliContext& context, const BackupArgs& args) {
+  if (std::error_code ignored; args.file != "-" && std::filesystem::is_directory(args.file, ignored)) {
+    return context.fail(bad_backup(
+        fmt::format("{0} is a folder, not a backup file; to check the scheduled backups in it, run `parley "
+                    "cluster backups verify {0}`",
+                    args.file)));
+  }
+  if (const auto scheduled = backup_repository::find_backup_of_manifest(args.file)) {
+    return context.fail(bad_backup(
+        fmt::format("{} is only a part of a scheduled backup; to check that backup, run `parley cluster "
+                    "backups verify {} --name {}`",
+                    args.file, scheduled->folder, scheduled->name)));
+  }
   Progress progress("checking");
   const std::stop_token stop = context.call_options(progress).stop;
   const auto contents =

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <filesystem>
 #include <memory>
 #include <thread>
 
@@ -61,6 +62,18 @@ std::optional<v1::BackupStatus> find_backup_schedule(const std::string& data_fol
                                                              : std::nullopt;
 }
 
+// Returns true if the node in `data_folder` reports that its cluster is a rehearsal.
+bool is_local_node_a_rehearsal(const std::string& data_folder) {
+  // Before it responds, the node may wait 2 seconds for the health report of a member that is down.
+  constexpr std::chrono::seconds kTimeout{4};
+  auto admin = client::AdminClient::connect(data_folder);
+  if (!admin) {
+    return false;
+  }
+  const auto response = admin->read<v1::GetHealthResponse>(v1::GetHealthRequest(), {kTimeout});
+  return response && response->restore_unconfirmed();
+}
+
 ExitCode list_or_verify_backups(CliContext& context, const BackupsArgs& args, const SettingValues& settings) {
   StoredBackups stored{.outgoing_proxy = value_of(settings, "outgoing-proxy"),
                        .schedule = find_backup_schedule(data_folder_for(args, settings))};
@@ -81,10 +94,16 @@ ExitCode list_or_verify_backups(CliContext& context, const BackupsArgs& args, co
   if (stored.schedule && stored.schedule->location() != location) {
     stored.schedule.reset();
   }
+  if (std::error_code ignored; std::filesystem::is_regular_file(location, ignored)) {
+    return context.fail_usage(fmt::format(
+        "{0} is not a folder; to check a backup file, run `parley cluster backup --verify {0}`", location));
+  }
   if (const auto checked = backup_repository::check_settings(stored.settings); !checked) {
     const auto& [key, message] = checked.error();
     return context.fail_usage((key == "backup-to" ? "LOCATION" : "--" + key) + ": " + message);
   }
+  stored.is_rehearsal =
+      stored.schedule && !context.json() && is_local_node_a_rehearsal(data_folder_for(args, settings));
   return args.action == "verify" ? verify_stored_backups(context, stored, args.name)
                                  : list_stored_backups(context, stored);
 }

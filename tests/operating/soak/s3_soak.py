@@ -154,7 +154,7 @@ class S3Soak(ScheduledBackupTest, SeaweedFsTest):
         earlier, key = self.listed(), (self.folder / "key").read_text()
         (self.folder / "key").write_text(os.urandom(32).hex())
         self.assertIn("wrong key", self.parley("cluster", "backups", "now", "--data", "n1", code=1))
-        self.assertIn("wrong key", self.restore("fresh", code=1))
+        self.assertIn("another key", self.restore("fresh", code=1))
         (self.folder / "key").write_text(key)
         self.assertEqual(self.listed(), earlier)
         self.back_up_now()  # Otherwise the retry of the failed backup would run during the next step.
