@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "base/net/unix_socket.h"
+#include "base/os/read_file.h"
 #include "cli/args/value_parsers.h"
 #include "cli/context/node_settings.h"
 
@@ -21,11 +22,29 @@ std::string installed_folder_hint(const std::string& folder) {
                                                   : fmt::format(" (the installed node's is {})", installed);
 }
 
+// Returns the installed node's data folder if this user may not enter it, and otherwise an empty string.
+std::string find_inaccessible_installed_folder() {
+  const auto settings = parse_node_settings(base::read_text_file(default_settings_file()).value_or(""));
+  const std::string named = settings ? value_of(*settings, "data") : "";
+  const std::string folder = named.empty() ? kPackagedDataFolder : named;
+  return ::access(folder.c_str(), X_OK) != 0 && errno == EACCES ? folder : "";
+}
+
 // Explains why the admin socket in `folder` could not be opened. `error` is the errno value.
-ExitCode report_connect_error(const CliContext& context, const std::string& folder, int error) {
+// `is_default` is true if the command line names no data folder.
+ExitCode report_connect_error(const CliContext& context, const std::string& folder, bool is_default,
+                              int error) {
   switch (error) {
     case ENOENT:
     case ENOTDIR:
+      if (const std::string installed = is_default ? find_inaccessible_installed_folder() : "";
+          !installed.empty()) {
+        return context.fail_usage(
+            fmt::format("no node is running with its data in {}, and you may not access the installed node's "
+                        "data folder {}; run this command with sudo to use the installed node, or specify "
+                        "another node's data folder with --data",
+                        folder, installed));
+      }
       return context.fail_usage(
           fmt::format("no node is running with its data in {}; start the node, or run this command on a "
                       "node's machine and specify that node's data folder with --data{}",
@@ -72,7 +91,7 @@ std::expected<client::AdminClient, ExitCode> connect_to_local_node(const CliCont
   const std::string folder = local_data_folder(data);
   auto admin = client::AdminClient::connect(folder);
   if (!admin) {
-    return std::unexpected(report_connect_error(context, folder, admin.error()));
+    return std::unexpected(report_connect_error(context, folder, data.empty(), admin.error()));
   }
   return *std::move(admin);
 }
