@@ -39,7 +39,7 @@ parley_library(parley_cli
     setup/chat_address.cc setup/post_start_steps.cc setup/data_step.cc setup/inspection.cc setup/installation.cc
     setup/machine_invitation.cc setup/join_line.cc setup/leader_wait.cc setup/local_node.cc setup/network_probes.cc
     setup/node_service.cc setup/plan.cc setup/programs.cc setup/run_setup.cc setup/shared_settings.cc setup/summary.cc
-    setup/undo_log.cc
+    setup/backup_key_check.cc setup/undo_log.cc
     commands/import_command.cc import/import_summary.cc import/node_destination.cc import/run_import.cc
     commands/claim_links_command.cc
     cluster/backup_stream.cc commands/cluster_export_command.cc

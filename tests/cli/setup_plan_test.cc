@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "cli/setup/backup_key_check.h"
 #include "cli/setup/chat_address.h"
 #include "cli/setup/plan.h"
 
@@ -143,6 +144,14 @@ class SetupPlan : public ::testing::Test {
     const auto made = make_plan(request_, machine_);
     return made ? "" : made.error().message;
   }
+  // Returns the refusal or the warning about the backup key, or an empty string if there is neither.
+  std::string backup_key_verdict() const {
+    Plan made = plan();
+    if (const auto checked = check_backup_key(request_, machine_, made); !checked) {
+      return "refused: " + checked.error().message;
+    }
+    return made.warnings.empty() ? "" : made.warnings.back().text;
+  }
   // Changes the machine as carrying out the plan would.
   void carry_out() {
     machine_.settings = plan().settings;
@@ -226,26 +235,36 @@ TEST_F(SetupPlan, SecondRunChangesOnlyWhatFlagsName) {
             (SettingChanges{{"advertise-client", "192.0.2.8:7700"}, {"advertise-peer", "192.0.2.8:7701"}}));
 }
 
-TEST_F(SetupPlan, EncryptingLaterNeedsANewLocation) {
+TEST_F(SetupPlan, EncryptingABucketLaterNeedsANewLocation) {
+  request_.settings["backup-to"] = "s3://b/p";
   carry_out();
-  request_.new_backup_key = "key";
-  EXPECT_THAT(refusal_message(), HasSubstr("--backup-to"));
-  request_.settings["backup-to"] = "/encrypted";
+  request_.new_backup_key = "a key of enough length";
+  EXPECT_THAT(backup_key_verdict(), ::testing::MatchesRegex("refused: .*--backup-to"));
+  request_.settings["backup-to"] = "s3://b/encrypted";
+  EXPECT_EQ(backup_key_verdict(), "");
   EXPECT_TRUE(plan().creates_backup_key);
 }
 
-TEST_F(SetupPlan, RestoreWithAnotherKeyWarnsIfTheBackupLocationStays) {
+TEST_F(SetupPlan, RestoreWithAnotherKeyWarnsIfTheBucketStays) {
+  request_.settings["backup-to"] = "s3://b/p";
   carry_out();
   request_.starts_over = true;
-  request_.files = {{"backup-key-file", "secret"}};
+  request_.files = {{"backup-key-file", "a key of enough length"}};
   request_.restore = {.location = "/chat.backup"};
-  ASSERT_EQ(plan().warnings.size(), 1U);
-  EXPECT_THAT(plan().warnings.front().text, HasSubstr("a new key needs a new location in --backup-to"));
-  request_.restore = {.location = "/b"};
-  EXPECT_THAT(plan().warnings, IsEmpty()) << "the restore itself checks the key against this location";
+  EXPECT_THAT(backup_key_verdict(), ::testing::StartsWith("new backups may fail"));
+  request_.restore = {.location = "s3://b/p"};
+  EXPECT_EQ(backup_key_verdict(), "") << "the restore itself checks the key against this location";
   request_.restore = {.location = "/chat.backup"};
-  request_.settings["backup-to"] = "/encrypted";
-  EXPECT_THAT(plan().warnings, IsEmpty());
+  request_.settings["backup-to"] = "s3://b/encrypted";
+  EXPECT_EQ(backup_key_verdict(), "");
+}
+
+TEST_F(SetupPlan, ShortBackupKeyIsRefusedOnlyIfBackupsAreOn) {
+  request_.files = {{"backup-key-file", "short"}};
+  request_.backup_key_source = "short.key";
+  EXPECT_THAT(backup_key_verdict(), ::testing::StartsWith("refused: short.key: "));
+  request_.settings["backup-to"] = std::nullopt;
+  EXPECT_EQ(backup_key_verdict(), "");
 }
 
 TEST_F(SetupPlan, AnotherDomainNeedsStartOver) {

@@ -107,6 +107,12 @@ class Setup(ProgramTest):
     def set_up(self, host, *arguments):
         return json.loads(self.parley("--json", "setup", *host.flags, *arguments))
 
+    def setup_messages(self, host, *arguments, program=BUILD / "parley"):
+        """Expects that the command succeeds, and returns its steps and warnings."""
+        done = self.run_program(program, "setup", *host.flags, *arguments)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stderr
+
     def refused(self, host, *arguments, code=1):
         """Expects that the command fails without changing a file, and returns its output."""
         before = host.files()
@@ -205,6 +211,8 @@ class Setup(ProgramTest):
             self.assertIn(f"another program uses port {host.peer}", self.refused(host, *host.domain))
         self.assertIn("backup-every", self.refused(host, *host.domain, "--backup-every", "sometimes"))
         self.assertIn("as it was before", self.refused(host, *host.domain, "--encrypt-backups", "--log", "missing/log"))
+        (self.folder / "short.key").write_text("short")
+        self.assertIn("short.key: the key must have", self.refused(host, *host.domain, "--backup-key-file", "short.key"))
         self.assertIn("does not exist", self.refused(host, *host.domain, "--restore", "missing", "--real"))
         self.assertIn("does not belong to a Parley node", self.refused(host, *host.domain, "--data", host.folder))
         host.config.write_text("data = \n")
@@ -360,6 +368,20 @@ class Setup(ProgramTest):
         self.assertEqual([file.read_text() for file in sorted(host.folder.glob("backup.key*"))], [new_key, old_key])
         self.assertTrue(host.pid())
 
+    def test_backup_key_is_checked_against_the_backups_in_the_folder(self):
+        host = self.first
+        self.set_up(host, *host.domain)
+        self.parley("--timeout", TIMEOUT_S, "cluster", "backups", "now")
+        self.assertIn("holds unencrypted backups", self.parley("setup", "--encrypt-backups", code=1))
+        self.assertNotIn("warning", self.setup_messages(host, "--backup-to", "share", "--encrypt-backups"))
+        self.parley("--timeout", TIMEOUT_S, "cluster", "backups", "now")
+        # Without its key, the host is like a second machine that mounts the same share.
+        (host.folder / "backup.key").rename(self.folder / "first.key")
+        host.config.write_text(re.sub(r"(?m)^backup-(key-file|to) .*\n", "", host.config.read_text()))
+        self.assertRegex(self.setup_messages(host, "--backup-to", "share"), "warning: .*share are encrypted; .*--backup-key-file")
+        self.assertRegex(self.parley("setup", "--encrypt-backups", code=1), "encrypted with another key; .*--backup-key-file")
+        self.assertNotIn("warning", self.setup_messages(host, "--backup-key-file", "first.key"))
+
     @unittest.skipUnless(os.geteuid() == 0, "only root can give files to another user")
     def test_files_belong_to_the_owner_of_the_data_folder(self):
         host, user = self.first, 65_534
@@ -369,10 +391,16 @@ class Setup(ProgramTest):
         # Run copies of the programs, because the node runs as `user`, who may have no access to the build folder.
         parley = shutil.copy(BUILD / "parley", self.folder)
         shutil.copy(BUILD / "parleyd", self.folder)
-        self.command(parley, "setup", *host.flags, *host.domain, "--encrypt-backups")
+        self.assertNotIn("warning", self.setup_messages(host, *host.domain, "--encrypt-backups", program=parley))
         self.assertEqual(Path(f"/proc/{host.pid()}").stat().st_uid, user)
         owned = [host.folder / name for name in ("backup.key", "backups", "tls", "tls/authority.key", "data/log")]
         self.assertEqual({path: path.stat().st_uid for path in [host.config, *owned]}, {host.config: 0} | dict.fromkeys(owned, user))
+        (self.folder / "private").mkdir(mode=0o700)
+        self.assertIn("may not enter one of the parent folders", self.setup_messages(host, "--backup-to", "private/new", program=parley))
+        host.data.chmod(0o700)
+        as_third_user = ["setpriv", f"--reuid={user - 1}", f"--regid={user - 1}", "--clear-groups"]
+        self.assertIn(f"may not access the installed node's data folder {host.data}",
+                      self.command(*as_third_user, parley, "cluster", "export", "export", code=2))
 
     def test_restore_as_a_rehearsal_for_real_and_over_an_existing_chat(self):
         first, other = self.first, self.host("other")
@@ -409,10 +437,7 @@ class Setup(ProgramTest):
             return host.call("GetPushKey", service="PushService", token=token)["serverKey"]
 
         def restore(host):
-            """Returns what the command has printed to standard error."""
-            done = self.run_program(BUILD / "parley", "setup", *host.flags, *host.domain, "--restore", "chat.backup", "--real", "--start-over")
-            self.assertEqual(done.returncode, 0, done.stderr)
-            return done.stderr
+            return self.setup_messages(host, *host.domain, "--restore", "chat.backup", "--real", "--start-over")
 
         original_key = push_key(first)
         self.parley("cluster", "backup", "chat.backup")

@@ -167,6 +167,10 @@ std::vector<Option> backup_setup_options(SetupArgs& args) {
   const auto parse_target = [](const std::string& value) {
     return value == "off" ? value : parse_location(value);
   };
+  const auto store_key = [&args](const std::string& path) {
+    args.request.backup_key_source = path;
+    return file_into(args, "backup-key-file")(path);
+  };
   return {{.name = "--backup-to",
            .value_name = "LOCATION",
            .help = "Write backups to this folder or s3://BUCKET/PREFIX, or off (default /var/backups/parley)",
@@ -182,7 +186,7 @@ std::vector<Option> backup_setup_options(SetupArgs& args) {
           {.name = "--backup-key-file",
            .value_name = "FILE",
            .help = "Encrypt and decrypt backups with the key in FILE",
-           .parse = file_into(args, "backup-key-file")},
+           .parse = store_key},
           {.name = "--s3-endpoint",
            .value_name = "URL",
            .help = "The address of the S3 server",

@@ -110,9 +110,9 @@ class Installation {
   base::Result<void> run() {
     for (const auto step :
          {&Installation::stop_node_for_new_data, &Installation::make_folders,
-          &Installation::set_old_data_aside, &Installation::store_ca, &Installation::write_files,
-          &Installation::check_new_settings, &Installation::prepare_data, &Installation::replace_settings,
-          &Installation::start_node}) {
+          &Installation::warn_of_unreachable_backup_folder, &Installation::set_old_data_aside,
+          &Installation::store_ca, &Installation::write_files, &Installation::check_new_settings,
+          &Installation::prepare_data, &Installation::replace_settings, &Installation::start_node}) {
       auto done = reporter_.check_not_interrupted();
       done = done ? (this->*step)() : done;
       if (!done) {
@@ -211,6 +211,19 @@ class Installation {
       reporter_.warn({"BACKUP_FOLDER", fmt::format("{} belongs to another user; backups will fail unless the "
                                                    "node's user may write to it",
                                                    backups)});
+    }
+    return {};
+  }
+
+  base::Result<void> warn_of_unreachable_backup_folder() {
+    if (const std::string backups = backup_folder_of(plan_.settings); service_.is_locked_out_of(backups)) {
+      reporter_.warn(
+          {"BACKUP_FOLDER",
+           fmt::format(
+               "backups will fail, because the node's user may not enter one of the parent folders of "
+               "{0}; change that folder's permissions (`namei -l {0}` shows them), or name another "
+               "location with --backup-to",
+               backups)});
     }
     return {};
   }

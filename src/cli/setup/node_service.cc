@@ -57,13 +57,20 @@ bool has_process_exited(pid_t process) {
   return status.empty() || (status.contains("State:\tZ") && status.contains("Threads:\t1\n"));
 }
 
+// Returns the words that run a following command with the node's user and groups. systemd gives a service its
+// user's supplementary groups, whereas a node in the background has none.
+std::vector<std::string> switch_user_command(const Machine& machine) {
+  return {"setpriv", fmt::format("--reuid={}", machine.service_user.user),
+          fmt::format("--regid={}", machine.service_user.group),
+          machine.uses_systemd ? "--init-groups" : "--clear-groups", "--no-new-privs"};
+}
+
 // Returns the command that runs parleyd as the service's user. If the command has to switch to that user, it
 // also gives parleyd the capability to bind ports below 1024, provided that this process may grant it.
 std::vector<std::string> background_command(const Machine& machine) {
   std::vector<std::string> command;
-  if (const ServiceUser user = machine.service_user; user.user != ::geteuid()) {
-    command = {"setpriv", fmt::format("--reuid={}", user.user), fmt::format("--regid={}", user.group),
-               "--clear-groups", "--no-new-privs"};
+  if (machine.service_user.user != ::geteuid()) {
+    command = switch_user_command(machine);
     if (::prctl(PR_CAPBSET_READ, CAP_NET_BIND_SERVICE) == 1) {
       command.insert(command.end(), {"--inh-caps=+net_bind_service", "--ambient-caps=+net_bind_service"});
     }
@@ -177,6 +184,17 @@ base::Result<void> NodeService::stop() const {
 
 base::Result<void> NodeService::enable() const {
   return machine_.uses_systemd ? run_systemctl({"enable", "parleyd"}) : base::Result<void>();
+}
+
+bool NodeService::is_locked_out_of(const std::string& path) const {
+  const auto can_reach = [this](const std::string& target) {
+    std::vector<std::string> command = switch_user_command(machine_);
+    command.insert(command.end(), {"test", "-e", target});
+    return run_program(command).has_value();
+  };
+  // Every user can reach the root folder, so a failure there means that the switch of user has failed.
+  return machine_.service_user.user != ::geteuid() && ::access(path.c_str(), F_OK) == 0 && !can_reach(path) &&
+         can_reach("/");
 }
 
 pid_t NodeService::process_id() const { return find_node_process(machine_.paths.data).value_or(0); }

@@ -22,6 +22,9 @@ class NodeService {
   [[nodiscard]] base::Result<void> stop() const;
   // Makes the node start at boot. Does nothing without systemd.
   [[nodiscard]] base::Result<void> enable() const;
+  // Returns true if the node's user cannot reach the existing `path`, because that user may not enter one of
+  // its parent folders. Returns false if this process cannot switch to that user to find out.
+  [[nodiscard]] bool is_locked_out_of(const std::string& path) const;
   // Returns the id of the node's process, or 0 if it is unknown.
   [[nodiscard]] pid_t process_id() const;
   // Returns the command or file that shows the node's log output.

@@ -313,32 +313,6 @@ base::Result<void> check_planned_settings(const Machine& machine, const Plan& pl
   return {};
 }
 
-// Checks a change of the backup encryption key while the backup location stays the same. All backups in one
-// location must use the same key, or all be unencrypted. The existing backups cannot have been written with a
-// newly generated key, so such a key is refused. They may have been written with a key that the operator
-// supplies, so such a key only causes a warning. In a restore, even a generated key causes at most a warning,
-// because getting the chat back is more urgent than its next backup.
-base::Result<void> check_backup_key_change(const Request& request, const Machine& machine, Plan& plan) {
-  if (!machine.has_data || request.join || !is_turned_on(plan.settings, "backup-to") ||
-      plan.changes.contains("backup-to") ||
-      !plan.files.contains(value_of(plan.settings, "backup-key-file"))) {
-    return {};
-  }
-  const std::string location = plan.settings.at("backup-to");
-  if (request.restore && request.restore->location == location) {
-    return {};  // The restore itself checks the key against the backups in this location.
-  }
-  if (plan.creates_backup_key && !request.restore) {
-    return refusal("BACKUP_KEY", location +
-                                     " is in use for unencrypted backups; name a new, empty location for the "
-                                     "encrypted ones with --backup-to");
-  }
-  plan.warnings.push_back(
-      {"BACKUP_KEY", "backups will fail unless those in " + location +
-                         " were written with this key; a new key needs a new location in --backup-to"});
-  return {};
-}
-
 void warn_about_dns(const Machine& machine, Plan& plan) {
   const std::string host = chat_address_of(plan.settings).value_or(base::WebAddress()).host_port.host;
   const std::vector<std::string>& found = machine.domain_addresses;
@@ -377,9 +351,6 @@ base::Result<Plan> make_plan(const Request& request, const Machine& machine) {
     }
   }
   if (const auto checked = check_planned_settings(machine, *plan); !checked) {
-    return std::unexpected(checked.error());
-  }
-  if (const auto checked = check_backup_key_change(request, machine, *plan); !checked) {
     return std::unexpected(checked.error());
   }
   if (uses_acme_staging(plan->settings)) {

@@ -48,6 +48,7 @@ struct Request {
   // Some flags, such as --backup-key-file, take the path of a file. This map holds the contents of those
   // files. Each key is the name of a setting in kSharedFiles.
   SettingValues files;
+  std::string backup_key_source;  // The path in --backup-key-file, for use in messages.
   // A fresh key, used if the machine has no backup key yet. Empty without --encrypt-backups.
   std::string new_backup_key;
   SharedSettings shared;  // The shared settings that the inviter has sent. Set only together with `join`.

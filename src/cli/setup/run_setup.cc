@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/setup/backup_key_check.h"
 #include "cli/setup/inspection.h"
 #include "cli/setup/installation.h"
 #include "cli/setup/post_start_steps.h"
@@ -11,8 +12,10 @@ namespace {
 
 base::Result<Plan> make_checked_plan(const Request& request, const Machine& machine) {
   auto plan = make_plan(request, machine);
-  if (const auto checked = plan ? check_ports(request, machine, *plan) : base::Result<void>(); !checked) {
-    return std::unexpected(checked.error());
+  for (const auto check : {check_backup_key, check_ports}) {
+    if (const auto checked = plan ? check(request, machine, *plan) : base::Result<void>(); !checked) {
+      return std::unexpected(checked.error());
+    }
   }
   return plan;
 }

@@ -1,0 +1,79 @@
+#include "cli/setup/backup_key_check.h"
+
+#include <fmt/format.h>
+
+#include <memory>
+
+#include "backup_repository/repository.h"
+#include "backup_repository/store/folder_store.h"
+
+namespace parley::cli::setup {
+namespace {
+
+// Returns why `secret` does not fit the backups in `folder`, and what to do. Returns an empty string if the
+// secret fits, or if the folder holds no backups or cannot be read. An empty secret means no encryption.
+std::string find_key_problem_in_folder(const std::string& folder, const std::string& secret) {
+  const auto store = std::make_shared<backup_repository::FolderStore>(folder);
+  const auto repository = backup_repository::Repository::open({store, secret}, {});
+  if (repository || repository.error().kind != backup_repository::ErrorKind::wrong_key) {
+    return {};
+  }
+  if (backup_repository::is_unencrypted_repository(store)) {
+    return folder +
+           " holds unencrypted backups; name a new, empty location for the encrypted ones with --backup-to";
+  }
+  return fmt::format(
+      "the backups in {} {}; give their key with --backup-key-file FILE, or name a new, empty location with "
+      "--backup-to",
+      folder, secret.empty() ? "are encrypted" : "were encrypted with another key");
+}
+
+}  // namespace
+
+base::Result<void> check_backup_key(const Request& request, const Machine& machine, Plan& plan) {
+  if (!is_turned_on(plan.settings, "backup-to")) {
+    return {};
+  }
+  const std::string key_file = value_of(plan.settings, "backup-key-file");
+  const bool is_key_new = plan.files.contains(key_file);
+  backup_repository::Result<std::string> secret;
+  if (!key_file.empty()) {
+    secret = backup_repository::secret_from_key_file(is_key_new ? plan.files.at(key_file)
+                                                                : value_of(machine.files, "backup-key-file"));
+  }
+  if (!secret) {
+    // parleyd reports an invalid key when it checks the settings, but it names only the installed copy.
+    return is_key_new && !request.backup_key_source.empty()
+               ? refusal("SETTINGS", request.backup_key_source + ": " + secret.error().message)
+               : base::Result<void>();
+  }
+  const std::string location = value_of(plan.settings, "backup-to");
+  // A restore itself checks the key against the location from which it reads.
+  if (plan.data_step == DataStep::restore && request.restore->location == location) {
+    return {};
+  }
+  const bool keeps_location = machine.has_data && !request.join && !plan.changes.contains("backup-to");
+  const bool is_folder = !backup_folder_of(plan.settings).empty();
+  std::string problem;
+  if (is_folder) {
+    problem = find_key_problem_in_folder(location, *secret);
+  } else if (keeps_location && is_key_new) {
+    // Setup does not contact the S3 server, so it assumes that a bucket in use holds backups already.
+    problem = fmt::format(
+        "the backups in {} may have been made with another key or without one; give their key with "
+        "--backup-key-file FILE, or name a new, empty location for a new key with --backup-to",
+        location);
+  }
+  if (problem.empty()) {
+    return {};
+  }
+  // A restore is never refused, because getting the chat back is more urgent than its next backup.
+  if (plan.creates_backup_key && keeps_location && !request.restore) {
+    return refusal("BACKUP_KEY", problem);
+  }
+  plan.warnings.push_back(
+      {"BACKUP_KEY", fmt::format("new backups {} fail, because {}", is_folder ? "will" : "may", problem)});
+  return {};
+}
+
+}  // namespace parley::cli::setup
