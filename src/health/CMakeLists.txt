@@ -1,5 +1,6 @@
 parley_library(parley_health
-  SOURCES delivery_diagnosis.cc diagnosis.cc node_report.cc restart_check.cc task_diagnosis.cc
+  SOURCES
+    certificate_diagnosis.cc delivery_diagnosis.cc diagnosis.cc node_report.cc restart_check.cc task_diagnosis.cc
   DEPENDS parley_base fmt::fmt)
 
 # A library of its own, so that the pure checks need neither TLS nor protobuf.

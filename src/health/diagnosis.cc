@@ -6,7 +6,10 @@
 #include <cmath>
 #include <cstring>
 #include <functional>
+#include <iterator>
 #include <map>
+
+#include "health/certificate_diagnosis.h"
 
 namespace parley::health {
 namespace {
@@ -15,9 +18,6 @@ constexpr double kMiB = 1024 * 1024;
 constexpr double kLowFreeSpace_bytes = 1024 * kMiB;
 constexpr double kSlowSync_s = 0.05;
 constexpr double kMaxClockSkew_s = 5;
-constexpr double kOneDay_s = 86'400;
-constexpr double kRenewWithin_s = 14 * kOneDay_s;
-constexpr const char* kShowLog = "journalctl -u parleyd -e";
 
 // The result of one check of one node, or nullopt if the check passed. diagnose() fills in the subject and
 // puts "node N" before the description.
@@ -100,7 +100,7 @@ CheckResult check_readiness(const NodeReport& node) {
   }
   return node.problems.empty() ? CheckResult()
                                : make_finding(Health::wrong, "reports: " + describe_problems(node),
-                                              "see that node's log for details", kShowLog);
+                                              "see that node's log for details", kShowLogCommand);
 }
 
 CheckResult check_disk(const NodeReport& node) {
@@ -144,50 +144,6 @@ CheckResult check_clock(const NodeReport& node, const Observer& observer) {
                       "run timedatectl set-ntp true on both machines", "timedatectl set-ntp true");
 }
 
-CheckResult check_certificate(const NodeReport& node) {
-  constexpr const char* kRenew =
-      "replace the --certificate files with a new certificate; no restart is needed";
-  // Do not warn here about the expiry of a certificate from ACME, because its whole lifetime may be shorter
-  // than kRenewWithin_s. diagnose_tasks() checks that certificate instead.
-  const double left_s = node.uses_acme ? kRenewWithin_s : node.certificate_left_s.value_or(kRenewWithin_s);
-  if (node.certificate_problem == "invalid_cluster_ca") {
-    return make_finding(Health::wrong, "has a cluster CA that has expired or is not valid yet",
-                        "correct its clock, or replace the CA as docs/operate/certificates.md describes");
-  }
-  if (node.is_certificate_refused) {
-    return make_finding(Health::wrong, "cannot use the current --certificate files, and may fail to restart",
-                        "see its log for the reason, and fix the files before you restart it", kShowLog);
-  }
-  if (left_s < 0) {
-    return make_finding(Health::wrong, "has an expired certificate", kRenew);
-  }
-  if (node.certificate_problem == "invalid") {
-    return make_finding(Health::wrong, "has a certificate chain that clients reject",
-                        "run parleyd check-config on that machine to see why");
-  }
-  if (node.certificate_problem == "missing_issuer") {
-    return make_finding(Health::warning, "has a certificate without its issuer, which most clients reject",
-                        "give --certificate a file with the full chain, such as certbot's fullchain.pem");
-  }
-  if (!node.uncovered_host_name.empty()) {
-    return make_finding(Health::warning,
-                        "has a certificate that is not valid for " + node.uncovered_host_name,
-                        "correct --certificate or --advertise-http, unless the node is behind a proxy");
-  }
-  if (left_s < kRenewWithin_s) {
-    return make_finding(Health::warning,
-                        fmt::format("has a certificate that expires in {:.1f} days", left_s / kOneDay_s),
-                        kRenew);
-  }
-  if (node.accepts_plaintext) {
-    return make_finding(Health::warning, "accepts unencrypted connections from other machines",
-                        node.certificate_left_s
-                            ? "remove --insecure once all nodes use --tls"
-                            : "run parley cluster init-tls, then start parleyd with --tls");
-  }
-  return {};
-}
-
 Finding check_versions(const std::vector<NodeObservation>& nodes) {
   const auto is_older = [](const std::string& one, const std::string& other) {
     return ::strverscmp(one.c_str(), other.c_str()) < 0;
@@ -212,13 +168,19 @@ Finding check_versions(const std::vector<NodeObservation>& nodes) {
 // Returns the remedy for `node`, whose ports cannot be reached. If the local node cannot write (`is_writable`
 // is false), the local node may be the one that is cut off. The remedy then does not suggest replacing
 // `node`, which may well be running.
-std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writable) {
+std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writable, bool is_ca_rotating) {
   if (node.report || node.is_in_contact) {
     return "the node is running; check its addresses, DNS and the firewall";
   }
   if (!is_writable) {
     return "start it if it is stopped; if it has moved, put the current address of any member in this node's "
            "join setting";
+  }
+  if (is_ca_rotating) {
+    return fmt::format(
+        "start it; if its machine is lost, run parley cluster remove {}, because the CA rotation waits for "
+        "every member, and no new machine can join until the rotation has finished",
+        node.id);
   }
   return fmt::format(
       "start it; if its machine is lost, run parley cluster replace {0} (unless you already have), and then "
@@ -237,9 +199,7 @@ std::vector<NodeCheck> node_checks(const Observer& observer) {
           {"disk", check_disk, "free space and speed are sufficient"},
           {"files", check_files, "no node is missing an uploaded file"},
           {"clock", [observer](const NodeReport& node) { return check_clock(node, observer); },
-           "within 5 s of " + observer.machine + "'s"},
-          {"certificates", check_certificate,
-           "none expires within 14 days; no unencrypted traffic leaves a machine"}};
+           "within 5 s of " + observer.machine + "'s"}};
 }
 
 // `paths` can include another cluster's marker file, which protects that cluster's blobs. The marker gets a
@@ -274,7 +234,7 @@ void add_set_aside_findings(std::uint32_t node_id, const std::vector<std::string
 }  // namespace
 
 std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is_writable,
-                              const Observer& observer) {
+                              const Observer& observer, bool is_ca_rotating) {
   std::vector<Finding> findings = {check_majority(nodes, is_writable, observer)};
   const auto add_ok_if_none = [&findings](const char* subject, const std::string& description) {
     if (findings.back().subject != subject) {
@@ -286,7 +246,7 @@ std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is
       findings.push_back(
           {"ports", Health::wrong,
            fmt::format("node {} does not respond at {}", node.id, fmt::join(node.closed_ports, ", ")),
-           remedy_for_closed_ports(node, is_writable)});
+           remedy_for_closed_ports(node, is_writable, is_ca_rotating)});
     }
   }
   add_ok_if_none("ports", "all are reachable from " + observer.machine);
@@ -303,6 +263,7 @@ std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is
     }
     add_ok_if_none(check.subject, check.ok_text);
   }
+  std::ranges::move(diagnose_certificates(nodes, is_ca_rotating), std::back_inserter(findings));
   findings.push_back(check_versions(nodes));
   for (const NodeObservation& node : nodes) {
     if (node.report) {

@@ -8,6 +8,9 @@ namespace parley::health {
 
 enum class Health : std::uint8_t { ok, warning, wrong };
 
+// The command of the findings whose remedy is to read a node's log.
+inline constexpr const char* kShowLogCommand = "journalctl -u parleyd -e";
+
 struct Finding {
   // What was checked, such as "disk". docs/operate/monitor.md lists the subjects.
   std::string subject;

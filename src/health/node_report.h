@@ -37,6 +37,8 @@ struct NodeReport {
   // What is wrong with the certificate, such as "missing_issuer". The values are the same as in the label of
   // the metric parley_certificate_problem.
   std::string certificate_problem;
+  // The SHA-256 hash of the CA's certificate that the node presents on its peer port. Empty if it is unknown.
+  std::string ca_fingerprint_hex{};
   bool uses_acme = false;
   bool accepts_plaintext = false;  // The node accepts connections without TLS from other machines.
   // Copies of old data that the node never purges, as paths relative to its data folder.

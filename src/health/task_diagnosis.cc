@@ -13,7 +13,6 @@ namespace {
 constexpr const char* kAcme = "acme";
 constexpr const char* kBackups = "backups";
 constexpr const char* kRestore = "restore";
-constexpr const char* kRotation = "ca-rotation";
 
 constexpr std::int64_t kMinute_s = 60;
 constexpr std::int64_t kHour_s = 60 * kMinute_s;
@@ -186,17 +185,18 @@ void add_backup_findings(const BackupState& backups, std::int64_t now_unix_s,
 }
 
 Finding check_rotation(const RotationState& rotation, std::int64_t now_unix_s) {
-  if (!is_stuck(rotation, now_unix_s)) {
-    return {kRotation, Health::ok, "a rotation of the cluster's CA is in progress"};
-  }
   const auto& nodes = rotation.waiting_for_nodes;
-  return {kRotation, Health::warning,
+  const std::string awaited =
+      nodes.empty() ? "the leader"
+                    : fmt::format("node{} {}", nodes.size() == 1 ? "" : "s", fmt::join(nodes, ", "));
+  if (!is_stuck(rotation, now_unix_s)) {
+    return {kRotationSubject, Health::ok,
+            "a rotation of the cluster's CA is in progress, and is waiting for " + awaited};
+  }
+  return {kRotationSubject, Health::warning,
           fmt::format("the rotation of the cluster's CA has waited for {} for {}, so the old CA may still "
                       "be accepted, and no machine can join",
-                      nodes.empty()
-                          ? "the leader"
-                          : fmt::format("node{} {}", nodes.size() == 1 ? "" : "s", fmt::join(nodes, ", ")),
-                      describe_duration(now_unix_s - rotation.phase_started_unix_s)),
+                      awaited, describe_duration(now_unix_s - rotation.phase_started_unix_s)),
           "start each node that is stopped, and check the log of each that runs; remove a lost node with "
           "parley cluster remove; the rotation then continues by itself"};
 }
@@ -231,8 +231,8 @@ std::vector<Finding> diagnose_tasks(const TaskStates& tasks, std::int64_t now_un
 
 bool is_task_subject(std::string_view subject) {
   return std::ranges::count(
-             std::to_array<std::string_view>(
-                 {kAcme, kBackups, kRestore, kRotation, kPushSubject, kWebhooksSubject, kFileStoreSubject}),
+             std::to_array<std::string_view>({kAcme, kBackups, kRestore, kRotationSubject, kPushSubject,
+                                              kWebhooksSubject, kFileStoreSubject}),
              subject) > 0;
 }
 

@@ -52,6 +52,9 @@ struct TaskStates {
 // The subject of the findings about the file store. The operations layer and the CLI produce those findings.
 inline constexpr const char* kFileStoreSubject = "file-store";
 
+// The subject of the finding that appears while a CA rotation is in progress.
+inline constexpr const char* kRotationSubject = "ca-rotation";
+
 // Returns the findings about the tasks. A feature that the operator has not turned on causes no warning.
 [[nodiscard]] std::vector<Finding> diagnose_tasks(const TaskStates& tasks, std::int64_t now_unix_s);
 

@@ -223,6 +223,10 @@ bool Stream::peer_is_signed_by(std::string_view fingerprint) const {
   return false;
 }
 
+std::string Stream::presented_ca_fingerprint() const {
+  return fingerprint_of_last(SSL_get_peer_cert_chain(ssl_.get()));
+}
+
 std::string Stream::own_ca_fingerprint() const {
   STACK_OF(X509)* issuers = nullptr;
   SSL_ctrl(ssl_.get(), SSL_CTRL_GET_CHAIN_CERTS, 0, static_cast<void*>(&issuers));

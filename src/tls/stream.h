@@ -60,6 +60,9 @@ class Stream {
   // Returns true if the other end's chain includes a CA whose fingerprint starts with `fingerprint`, and that
   // CA signed the other end's certificate.
   [[nodiscard]] bool peer_is_signed_by(std::string_view fingerprint) const;
+  // Returns the fingerprint of the last certificate that the other end presented, without verifying it. On a
+  // node's peer port, that certificate is the CA's.
+  [[nodiscard]] std::string presented_ca_fingerprint() const;
   // For a connection between nodes, these return the fingerprints of the CAs that issued this end's
   // certificate and the other end's verified certificate. peer_ca_fingerprint() is empty before the
   // handshake.

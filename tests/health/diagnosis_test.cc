@@ -1,12 +1,17 @@
 // Tests the findings and remedies that `parley cluster doctor` derives from the nodes' reports.
 #include "health/diagnosis.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
 namespace parley::health {
 namespace {
+
+using testing::AllOf;
+using testing::HasSubstr;
+using testing::Not;
 
 // Diagnoses two healthy nodes and `third`, and returns the findings that are not OK. A "!" after the subject
 // marks an error, and a ":" marks a warning.
@@ -53,6 +58,47 @@ TEST(Diagnosis, ReportsEachProblemWithItsNode) {
   EXPECT_TRUE(problems_with({.version = "9.0"}).ends_with("on nodes 1, 2; 9.0 on node 3"));
   EXPECT_EQ(problems_with({.is_writable = false}),
             "majority: working voters: 2 of 3; one more failure will stop the chat");
+}
+
+// Returns the findings about certificates for nodes with these reports. The nodes' ids start at 1.
+std::vector<Finding> certificate_findings(const std::vector<NodeReport>& reports,
+                                          bool is_ca_rotating = false) {
+  std::vector<NodeObservation> nodes;
+  nodes.reserve(reports.size());
+  for (const NodeReport& report : reports) {
+    nodes.push_back({.id = static_cast<std::uint32_t>(nodes.size() + 1), .report = report});
+  }
+  std::vector<Finding> findings = diagnose(nodes, true, {}, is_ca_rotating);
+  std::erase_if(findings, [](const Finding& finding) { return finding.subject != "certificates"; });
+  return findings;
+}
+
+TEST(Diagnosis, AdvisesCreatingOnlyOneCaWhileTlsIsTurnedOn) {
+  const NodeReport without_tls{.accepts_plaintext = true};
+  const NodeReport with_tls{.certificate_left_s = 2e6, .accepts_plaintext = true};
+  EXPECT_THAT(certificate_findings({without_tls, without_tls}).at(1).remedy,
+              HasSubstr("init-tls on one machine only"));
+  const std::vector<Finding> findings = certificate_findings({without_tls, with_tls});
+  EXPECT_THAT(findings.at(0).remedy, AllOf(HasSubstr("parley cluster code DIR on node 2's machine"),
+                                           HasSubstr("join-tls"), Not(HasSubstr("init-tls"))));
+  EXPECT_THAT(findings.at(1).remedy, HasSubstr("with the same CA"));
+}
+
+TEST(Diagnosis, ReportsDifferentCasExceptDuringARotation) {
+  const NodeReport first{.certificate_left_s = 2e6, .ca_fingerprint_hex = "ffffffff00"};
+  const NodeReport second{.certificate_left_s = 2e6, .ca_fingerprint_hex = "aaaaaaaa00"};
+  const NodeReport unknown{.certificate_left_s = 2e6};
+  EXPECT_THAT(certificate_findings({first, second, second}).at(0).description,
+              HasSubstr("node 1 (SHA-256 ffffffff...); nodes 2, 3 (SHA-256 aaaaaaaa...)"));
+  EXPECT_EQ(certificate_findings({first, second, second}, true).at(0).health, Health::ok);
+  EXPECT_EQ(certificate_findings({first, first, unknown}).at(0).health, Health::ok);
+}
+
+TEST(Diagnosis, SaysHowToGetACertificateForAnUncoveredName) {
+  EXPECT_THAT(certificate_findings({{.uncovered_host_name = "a.example"}}).at(0).remedy,
+              HasSubstr("--acme or --certificate"));
+  EXPECT_THAT(certificate_findings({{.uncovered_host_name = "a.example", .uses_acme = true}}).at(0).remedy,
+              HasSubstr("wait for the public certificate"));
 }
 
 TEST(Diagnosis, NamesTheNewestVersionDuringAnUpgrade) {

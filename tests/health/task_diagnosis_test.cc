@@ -142,7 +142,8 @@ TEST(TaskDiagnosis, ARehearsalReplacesTheFindingsOfThePausedTasks) {
 }
 
 TEST(TaskDiagnosis, NamesTheNodesForWhichARotationIsStuck) {
-  EXPECT_THAT(lines_for({.rotation = {{kNow - 5, {3}}}}), StartsWith("ok ca-rotation"));
+  EXPECT_THAT(lines_for({.rotation = {{kNow - 5, {3}}}}),
+              AllOf(StartsWith("ok ca-rotation"), HasSubstr("waiting for node 3")));
   EXPECT_THAT(lines_for({.rotation = {{kNow - 600, {2, 3}}}}),
               AllOf(StartsWith("warning ca-rotation"), HasSubstr("nodes 2, 3 for 10 minutes")));
 }

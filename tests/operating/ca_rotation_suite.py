@@ -66,6 +66,8 @@ class CaRotation(RotationTest):
         self.assertIn("CA is being rotated, wait until the rotation has finished", refusal)
         cluster.kill_node(4)
         self.assertIn("is being rotated", self.parley("cluster", "code", "tls1", code=1))
+        wait_until(lambda: "run parley cluster remove 3" in self.parley("cluster", "doctor", "--data", "n1", code=None),
+                   "doctor advises removing node 3 if it is lost", 30)
 
         obstacle.rmdir()
         cluster.start_node(3)
@@ -83,6 +85,14 @@ class CaRotation(RotationTest):
         self.parley("cluster", "join-tls", "tls4", peer, self.parley("cluster", "code", "tls1"))
         cluster.flags[4] = ["--tls", self.folder / "tls4"]
         cluster.start_node(4)
+
+        # Removing a node that holds up a rotation needs no further command, because a second rotation follows.
+        (self.folder / "tls4/next-authority.pem").mkdir()
+        with subprocess.Popen([BUILD / "parley", "--timeout", "100", "cluster", "rotate-ca", "--data", self.folder / "n1"],
+                              stderr=subprocess.PIPE, text=True) as interrupted:
+            self.assertIn("step 1 of 3", interrupted.stderr.readline())
+            interrupted.terminate()
+        self.assertIn("is shut out once the CA rotation that is in progress has finished", self.remove_node(4))
 
     def test_remove_offers_the_rotation(self) -> None:
         cluster = self.start_cluster(4)

@@ -168,12 +168,14 @@ class ProgramTest(unittest.TestCase):
 
     def remove_node(self, node: int, *flags: object) -> str:
         """Runs `cluster remove --force` at node 1. The leader rightly refuses while a voter that the remaining majority
-        needs is stalled, which can happen on a busy machine, so the command is retried after that refusal.
+        needs is stalled, which can happen on a busy machine, so the command is retried after that refusal. Returns the
+        command's stdout and stderr.
         """
         def attempt() -> subprocess.CompletedProcess[str] | None:
             done = self.run_program(BUILD / "parley", "--timeout", 60, "cluster", "remove", "--force", "--data", "n1", node, *flags)
             return None if "would have no majority" in done.stderr else done
-        return self.checked_output(wait_until(attempt, "the remaining voters respond"), 0)
+        removal = wait_until(attempt, "the remaining voters respond")
+        return self.checked_output(removal, 0) + removal.stderr
 
     def parley(self, *arguments: object, code: int | None = 0) -> str:
         return self.command(BUILD / "parley", "--password-stdin", *arguments, code=code, stdin=PASSWORD + "\n")

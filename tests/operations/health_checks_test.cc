@@ -57,6 +57,13 @@ TEST_F(HealthChecksTest, ManyCallsCauseFewPeerRequests) {
   EXPECT_LT(requests, kCalls);
 }
 
+TEST_F(HealthChecksTest, AdvisesRemovingALostNodeDuringARotation) {
+  cluster_.on_ask([](base::NodeId, base::NodeId to, std::string_view) { return to != base::NodeId(3); });
+  rotation_ = {.phase = RotationPhase::distributing, .waiting_for = {base::NodeId(3)}};
+  const std::string remedy = find("ports").value().remedy();
+  EXPECT_TRUE(remedy.contains("parley cluster remove 3")) << remedy;
+}
+
 TEST_F(HealthChecksTest, AStuckRotationIsReportedAndNoLongerPreventsARestart) {
   const auto waits_for_rotation = [this] {
     return std::ranges::any_of(checks_.front().check_restart().obstacles(),

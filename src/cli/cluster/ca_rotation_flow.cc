@@ -220,6 +220,25 @@ base::Result<void> check_rotation_after_removal(const std::string& data, std::ui
   return {};
 }
 
+// Returns true if a rotation is in progress that will shut out a node that has just been removed. If that
+// node has the new key, the leader begins a second rotation instead of finishing the first.
+bool will_rotation_shut_out_removed_node(const std::string& data) {
+  const auto give_up_at = RotationClock::now() + kRotationProbeTimeout;
+  while (RotationClock::now() < give_up_at) {
+    const auto rotation = query_rotation(data, {.timeout = kRotationProbeTimeout});
+    if (!rotation) {
+      return false;
+    }
+    // Once every member has completed the last phase, the leader may have decided before the removal to
+    // finish the rotation. So wait for the leader's decision in that case.
+    if (rotation->phase() != v1::CA_ROTATION_PHASE_RETIRING || !rotation->waiting_for_node_ids().empty()) {
+      return !describe_rotation_phase(rotation->phase()).empty();
+    }
+    std::this_thread::sleep_for(kRotationPollInterval);
+  }
+  return false;
+}
+
 bool operator_wants_rotation(std::uint32_t id) {
   const std::string question = fmt::format(
       "The machine of node {} still has the CA's key, and could join again. Replacing the CA prevents that,\n"
@@ -275,6 +294,16 @@ ExitCode remove_and_offer_rotation(CliContext& context, const std::string& data,
   }
   if (choice == CaChoice::rotate) {
     return rotate_after_removal(context, data);
+  }
+  if (possible && will_rotation_shut_out_removed_node(data)) {
+    print_warning(
+        "CA_NOT_ROTATED",
+        fmt::format("the machine of node {} is shut out once the CA rotation that is in progress has "
+                    "finished; if that machine has the new key, the cluster replaces the CA a second "
+                    "time by itself; follow this with `parley cluster rotate-ca --wait`",
+                    id),
+        context.json());
+    return ExitCode::done;
   }
   const bool is_interactive = !context.json() && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
   const bool may_be_possible = possible || is_temporary_failure(possible.error());

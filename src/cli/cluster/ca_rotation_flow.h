@@ -22,7 +22,8 @@ enum class CaChoice : std::uint8_t { undecided, rotate, keep };
 //   local node cannot rotate the CA, the command fails without calling `remove`.
 // - keep: does nothing more.
 // - undecided: if a rotation seems possible, offers one at the terminal. Prints a hint if the operator
-//   declines or cannot be asked. The exit code is that of the removal, even if the rotation fails.
+//   declines or cannot be asked. The exit code is that of the removal, even if the rotation fails. If a
+//   rotation is already in progress, only says that this rotation will shut the node out.
 [[nodiscard]] ExitCode remove_and_offer_rotation(CliContext& context, const std::string& data,
                                                  std::uint32_t id, CaChoice choice,
                                                  const std::function<ExitCode()>& remove);

@@ -11,6 +11,7 @@
 #include <set>
 #include <thread>
 
+#include "base/hex.h"
 #include "base/limits.h"
 #include "base/net/web_address.h"
 #include "base/os/read_file.h"
@@ -30,6 +31,16 @@ namespace {
 using health::Finding;
 using health::Health;
 using health::NodeObservation;
+
+// Returns the hash of the CA that a node presents on its peer port, or an empty string after a failure. The
+// handshake is that of a joining machine, which is the only kind that needs no certificate. Nothing is sent
+// after the handshake.
+std::string read_ca_fingerprint(const base::Address& peers, tls::BlockingConnection::Time deadline) {
+  auto connection = tls::BlockingConnection::connect(peers, deadline, std::chrono::seconds(1));
+  return connection && connection->start_tls(tls::Context::for_join(), {})
+             ? base::to_hex(connection->stream().presented_ca_fingerprint())
+             : std::string();
+}
 
 NodeObservation examine_node(const v1::Node& node, const std::string& cluster_id,
                              tls::BlockingConnection::Time deadline) {
@@ -60,6 +71,7 @@ NodeObservation examine_node(const v1::Node& node, const std::string& cluster_id
         !connection->stream().peer_matches_host(web_app.host)) {
       observation.report->uncovered_host_name = web_app.host;
     }
+    observation.report->ca_fingerprint_hex = read_ca_fingerprint(peers, deadline);
   }
   for (const auto& [flag, at, is_open] : {std::tuple("--client", clients, observation.report.has_value()),
                                           {"--peer", peers, is_peer_port_open.get()},
@@ -160,7 +172,9 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
   for (auto& examination : examinations) {
     nodes.push_back(examination.get());
   }
-  std::vector<Finding> findings = health::diagnose(nodes, status->writable());
+  const bool is_ca_rotating =
+      std::ranges::count(task_findings, health::kRotationSubject, &Finding::subject) > 0;
+  std::vector<Finding> findings = health::diagnose(nodes, status->writable(), {}, is_ca_rotating);
   if (const auto found = status->writable() ? has_admin(*admin, context.timeout() / 2) : std::nullopt) {
     findings.push_back(health::diagnose_admins(*found));
   }

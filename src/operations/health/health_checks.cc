@@ -95,8 +95,8 @@ v1::GetHealthResponse HealthChecks::get_health() {
   const TaskSample sample = tasks_.sample();
   const std::int64_t now_unix_s = cluster_.now_unix_s();
   const std::string self = fmt::format("node {}", status.self.value());
-  std::vector<health::Finding> findings =
-      health::diagnose(reports.nodes, status.writable, {.node = self, .machine = self});
+  std::vector<health::Finding> findings = health::diagnose(
+      reports.nodes, status.writable, {.node = self, .machine = self}, sample.rotation.has_value());
   std::ranges::move(health::diagnose_tasks(to_task_states(sample), now_unix_s), std::back_inserter(findings));
   for (const health::Finding& finding : findings) {
     *response.add_findings() = to_message(finding);
