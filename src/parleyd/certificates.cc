@@ -96,6 +96,11 @@ std::expected<std::vector<std::string>, std::string> check_certificates(const Op
   std::vector<std::string> warnings;
   if (const auto problem = certificates->problem(); problem.kind == tls::ProblemKind::missing_issuer) {
     warnings.push_back(problem.text);
+  } else if (problem.kind == tls::ProblemKind::wrong_name && options.acme) {
+    // This check sees only the certificate from the cluster's CA, which the public certificate will replace.
+    warnings.push_back(
+        "the cluster's CA may not certify " + options.acme->domain +
+        ", so clients can use that name only once the node has the public certificate from --acme");
   } else if (problem.kind != tls::ProblemKind::none) {
     return std::unexpected(problem.text);
   }

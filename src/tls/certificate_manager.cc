@@ -73,7 +73,8 @@ CertificateProblem CertificateManager::check_in_use(std::int64_t now_unix_s) con
   if (!for_clients().is_valid_for_host(options_.web_app_host)) {
     return {ProblemKind::wrong_name, options_.web_app_host +
                                          " (--advertise-http) is outside the domains that the cluster's CA "
-                                         "may certify, so browsers reject the certificate"};
+                                         "may certify, so browsers reject the certificate; if that name is "
+                                         "correct, it needs a certificate from --acme or --certificate"};
   }
   return {};
 }

@@ -1,5 +1,7 @@
 #include "tls/context.h"
 
+#include <openssl/err.h>
+
 #include <ranges>
 
 #include "base/text/ascii_case.h"
@@ -186,6 +188,17 @@ Context Context::for_client(const Trust& trust) {
     trust_cas(result.context_.get(), trust.authorities_pem);
   }
   SSL_CTX_set_verify(result.context_.get(), SSL_VERIFY_PEER, nullptr);
+  return result;
+}
+
+Context Context::for_client_with_system_cas() {
+  Context result;
+  SSL_CTX* const context = result.context_.get();
+  ensure_openssl(SSL_CTX_load_verify_dir(context, X509_get_default_cert_dir()) == 1);
+  if (SSL_CTX_load_verify_file(context, X509_get_default_cert_file()) != 1) {
+    ERR_clear_error();  // A system may have only the folder of CAs, or no CAs at all.
+  }
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   return result;
 }
 

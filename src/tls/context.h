@@ -37,6 +37,9 @@ class Context {
                                                  const std::string& other_ca_pem = {});
   // For a client that verifies the server's certificate against the CAs in `trust`.
   [[nodiscard]] static Context for_client(const Trust& trust);
+  // For a client that trusts only the system's CAs. Unlike for_client(), it ignores the environment variables
+  // SSL_CERT_FILE and SSL_CERT_DIR, as the gRPC library does.
+  [[nodiscard]] static Context for_client_with_system_cas();
   // For a client that accepts any certificate. Such a client must either send no secret, or check the
   // server's certificate itself.
   [[nodiscard]] static Context for_unverified_client();

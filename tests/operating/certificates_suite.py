@@ -104,6 +104,12 @@ class Certificates(ProgramTest):
         (self.folder / "key.pem").chmod(0o640)
         self.assertEqual(self.check_config(0), "")
 
+    def test_check_config_says_how_to_use_a_domain_that_the_ca_may_not_certify(self) -> None:
+        self.parley("cluster", "init-tls", "tls", "--domain", "example.org")
+        settings = ("--tls", "tls", "--advertise-http", "https://chat.example.net")
+        self.assertIn("needs a certificate from --acme or --certificate", self.check_config(1, settings))
+        self.assertIn("only once the node has the public certificate", self.check_config(0, (*settings, "--acme", "https://127.0.0.1:1/directory")))
+
     def test_suggested_commands_quote_a_folder_with_a_space(self) -> None:
         self.assertIn("parley cluster init-tls 'our tls'", self.check_config(1, ("--tls", "our tls")))
         self.assertIn("--tls 'our tls'", self.parley("cluster", "init-tls", "our tls"))

@@ -63,6 +63,8 @@ class Tls(ProgramTest):
         servers = ("--servers", ",".join(f"localhost:{port}" for port in cluster.client.values()))
         self.assertIn("uses TLS: add --tls", self.parley(*servers, "login", "ann", code=3))
         self.assertIn("with --authority", self.parley(*servers, "--tls", "login", "ann", code=3))
+        with mock.patch.dict(os.environ, SSL_CERT_FILE=str(self.folder / "tls/authority.crt")):
+            self.assertRegex(self.parley(*servers, "--tls", "login", "ann", code=3), "SSL_CERT_FILE has no effect.*with --authority")
         self.parley(*servers, "--authority", "tls/authority.crt", "login", "ann")
         for options, version in ((["--tlsv1.3"], "2"), (["--tls-max", "1.2"], "2"), (["--http1.1"], "1.1")):
             self.assertEqual(f"200 {version}", self.command(
@@ -262,6 +264,8 @@ class Tls(ProgramTest):
 
         with sending_in_background(lambda body: send(cluster, token, [body], node=2)) as acknowledged:
             self.parley("cluster", "init-tls", "tls")
+            self.assertIn("restart that node with --tls", self.parley(
+                "cluster", "join-tls", "tls2", f"127.0.0.1:{cluster.peer[1]}", self.parley("cluster", "code", "tls"), code=1))
             for node in cluster.ids:
                 restart(node, "--tls", self.enroll(cluster, node) if node > 1 else self.folder / "tls", "--insecure")
             cluster.tls = self.client_context(None)
@@ -274,6 +278,7 @@ class Tls(ProgramTest):
             cluster.stop_node(1)
             cluster.launch(1)
             cluster.wait_for_log(1, "signed by an unknown CA")
+            self.assertRegex(self.parley("cluster", "doctor", "--data", "n2", code=None), "different CAs.*: node 1 .*; nodes 2, 3 ")
             for node in (2, 3):
                 restart(node, "--tls", self.enroll(cluster, node))
         for node in cluster.ids:

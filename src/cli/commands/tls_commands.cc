@@ -94,7 +94,13 @@ ExitCode join_tls(const CliContext& context, const TlsArgs& args) {
     if (fetched.error().kind == tls::Failure::Kind::disconnected) {
       failure = base::Code::unavailable;
     }
-    return std::unexpected(base::to_string(args.peer) + ": " + fetched.error().message);
+    std::string message = base::to_string(args.peer) + ": " + fetched.error().message;
+    if (fetched.error().kind == tls::Failure::Kind::not_tls) {
+      message +=
+          "; use the --peer address of the node on whose machine you ran `parley cluster code`, and first "
+          "restart that node with --tls if you have not yet done so";
+    }
+    return std::unexpected(message);
   });
   if (!stored) {
     return fail_tls(context, stored.error(), failure);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <cstdlib>
 #include <future>
 #include <set>
 
@@ -17,10 +18,26 @@ constexpr std::chrono::milliseconds kResolveTimeout{1'000};
 constexpr std::chrono::milliseconds kDiagnosisTimeout{2'000};
 constexpr std::chrono::milliseconds kDiagnosisConnectTimeout{500};
 
+// Returns a context that trusts the same CAs as the gRPC connection that has failed.
+tls::Context context_like_grpc(const tls::Trust& trust) {
+  return trust.authorities_pem.empty() ? tls::Context::for_client_with_system_cas()
+                                       : tls::Context::for_client(trust);
+}
+
+// Returns a note for a user who has named a CA in one of OpenSSL's environment variables, which gRPC ignores.
+std::string note_on_ignored_variable() {
+  for (const char* name : {"SSL_CERT_FILE", "SSL_CERT_DIR"}) {
+    if (std::getenv(name) != nullptr) {
+      return fmt::format(" ({} has no effect on connections to nodes)", name);
+    }
+  }
+  return {};
+}
+
 // Tries a TLS handshake with the server, because gRPC does not report why a handshake failed. Returns a
 // description of the problem, or an empty string if TLS is not the cause.
 std::string diagnose_tls(const base::Address& server, const std::optional<tls::Trust>& trust) {
-  const auto context = trust ? tls::Context::for_client(*trust) : tls::Context::for_unverified_client();
+  const auto context = trust ? context_like_grpc(*trust) : tls::Context::for_unverified_client();
   auto connection = tls::BlockingConnection::connect(
       server, std::chrono::steady_clock::now() + kDiagnosisTimeout, kDiagnosisConnectTimeout);
   const auto secured =
@@ -36,7 +53,7 @@ std::string diagnose_tls(const base::Address& server, const std::optional<tls::T
     case tls::Failure::Kind::not_tls:
       return name + " does not use TLS; add --tls=false to connect without encryption";
     case tls::Failure::Kind::unknown_ca:
-      return name + ": " + secured.error().message +
+      return name + ": " + secured.error().message + note_on_ignored_variable() +
              "; log in with --authority and the CA's certificate (authority.crt for the cluster's own CA), "
              "or with --servers and --tls for a public CA";
     default:
