@@ -298,6 +298,15 @@ TEST_F(SetupPlan, StartingOverAtTheSameAddressLeavesAcmeOff) {
   EXPECT_THAT(plan().settings, Contains(Pair("acme", "letsencrypt")));
 }
 
+TEST_F(SetupPlan, WarnsOfAnAddressThatTheMachineDoesNotHave) {
+  for (const char* address : {"192.0.2.7", "127.0.0.1", "node1.example.org"}) {
+    request_.address = address;
+    EXPECT_THAT(plan().warnings, IsEmpty()) << address;
+  }
+  request_.address = "192.0.2.77";
+  EXPECT_THAT(plan().warnings, ElementsAre(Field(&Warning::reason, "FOREIGN_ADDRESS")));
+}
+
 TEST_F(SetupPlan, WarnsOfTheStagingServer) {
   for (const char* acme : {"LetsEncrypt-Staging", "https://acme-staging-v02.api.letsencrypt.org/directory"}) {
     request_.settings["acme"] = acme;

@@ -45,6 +45,7 @@ class SettingsPlanner {
     }
     plan_listener("http", request_.http_port, request_.join ? request_.join->http_port : chat().port);
     warn_if_links_use_another_port();
+    warn_if_address_is_foreign();
     plan_listener("client", request_.client_port, 7700);
     plan_listener("peer", request_.peer_port, 7701);
     if (is_first_setup_ && !request_.join) {
@@ -106,6 +107,22 @@ class SettingsPlanner {
            fmt::format("links will lead to port {0}, but the node listens on port {1}; unless something "
                        "forwards port {0} to this node, add :{1} to the domain",
                        chat().port, request_.http_port)});
+    }
+  }
+
+  // Returns true if `host` is an IP address that belongs to none of this machine's interfaces.
+  [[nodiscard]] bool is_foreign_address(const std::string& host) const {
+    return is_ip_literal(host) && !is_loopback_host(host) && !is_listed(machine_.addresses, host);
+  }
+
+  // A foreign --address is not an error, because a router may forward that address to this machine.
+  void warn_if_address_is_foreign() {
+    if (is_foreign_address(request_.address)) {
+      plan_.warnings.push_back(
+          {"FOREIGN_ADDRESS",
+           fmt::format("--address names {}, which is not an address of this machine; unless a router "
+                       "forwards that address to this machine, the other nodes cannot reach this node",
+                       request_.address)});
     }
   }
 
@@ -182,8 +199,7 @@ class SettingsPlanner {
     if (is_asked || advertised.empty()) {
       set(advertise_key,
           base::to_string({is_moved || advertised.empty() ? own_address() : advertised, listen.port}));
-    } else if (is_ip_literal(advertised) && !is_loopback_host(advertised) &&
-               !is_listed(machine_.addresses, advertised)) {
+    } else if (is_foreign_address(advertised)) {
       plan_.warnings.push_back(
           {"FOREIGN_ADDRESS",
            fmt::format("`{}` names {}, which is not an address of this machine; if that is "
