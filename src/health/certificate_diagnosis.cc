@@ -101,9 +101,9 @@ std::optional<Finding> compare_cas(const std::vector<NodeObservation>& nodes) {
       Health::warning,
       fmt::format("the nodes have different CAs, so they cannot connect to each other with TLS: {}",
                   fmt::join(groups, "; ")),
-      "keep the CA that was created first; on each machine with another CA, move all files out of the TLS "
-      "folder, fetch the first CA with parley cluster code and parley cluster join-tls, and restart the "
-      "node");
+      "choose the CA to keep: the newest one if you have rotated the CA, and otherwise the one that you "
+      "created first; on each machine with another CA, move all files out of the TLS folder, fetch the "
+      "chosen CA with parley cluster code and parley cluster join-tls, and restart the node");
 }
 
 // Returns the next step in turning on TLS, for a node that accepts unencrypted connections. The step depends

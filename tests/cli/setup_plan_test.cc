@@ -245,6 +245,13 @@ TEST_F(SetupPlan, EncryptingABucketLaterNeedsANewLocation) {
   EXPECT_TRUE(plan().creates_backup_key);
 }
 
+// The folder does not exist, as if it were on a share that is not mounted.
+TEST_F(SetupPlan, EncryptingAFolderLaterIsRefusedEvenIfNoBackupsAreVisible) {
+  carry_out();
+  request_.new_backup_key = "a key of enough length";
+  EXPECT_THAT(backup_key_verdict(), ::testing::MatchesRegex("refused: .*--backup-to"));
+}
+
 TEST_F(SetupPlan, RestoreWithAnotherKeyWarnsIfTheBucketStays) {
   request_.settings["backup-to"] = "s3://b/p";
   carry_out();

@@ -96,7 +96,7 @@ class BackupsInFolder(ScheduledBackupTest):
         manifest = max(self.repository.glob("backups/*"))
         self.check_advice_for_wrong_paths(manifest)
         manifest.write_bytes(manifest.read_bytes()[:-1])
-        self.assertRegex(self.backups("verify", code=1), f"cannot be repaired, so delete {re.escape(str(manifest))}$")
+        self.assertRegex(self.backups("verify", code=1), f"if the error persists, move away {re.escape(str(manifest))}$")
 
     def check_advice_for_wrong_paths(self, manifest: Path) -> None:
         for command, code, advice in (

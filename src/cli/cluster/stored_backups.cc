@@ -178,8 +178,9 @@ ExitCode report_verification(const CliContext& context, const Repository& reposi
     for (const std::string& name : damaged_manifests) {
       objects.push_back(repository.store().location() + "/" + backup_repository::manifest_object_name(name));
     }
-    message += fmt::format("; a backup whose list of objects is damaged cannot be repaired, so delete {}",
-                           fmt::join(objects, " and "));
+    message += fmt::format(
+        "; no later backup repairs a backup's list of objects, so if the error persists, move away {}",
+        fmt::join(objects, " and "));
   }
   const bool has_other_damage = verification.damaged_backups.size() > damaged_manifests.size();
   if ((is_repair_requested && has_other_damage) || bad_backups == 0) {

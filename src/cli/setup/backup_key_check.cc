@@ -36,6 +36,10 @@ base::Result<void> check_backup_key(const Request& request, const Machine& machi
   }
   const std::string key_file = value_of(plan.settings, "backup-key-file");
   const bool is_key_new = plan.files.contains(key_file);
+  // Do not touch the folder without need, because reading from an unreachable network share can block.
+  if (plan.data_step == DataStep::keep && !is_key_new && !plan.changes.contains("backup-to")) {
+    return {};
+  }
   backup_repository::Result<std::string> secret;
   if (!key_file.empty()) {
     secret = backup_repository::secret_from_key_file(is_key_new ? plan.files.at(key_file)
@@ -54,11 +58,11 @@ base::Result<void> check_backup_key(const Request& request, const Machine& machi
   }
   const bool keeps_location = machine.has_data && !request.join && !plan.changes.contains("backup-to");
   const bool is_folder = !backup_folder_of(plan.settings).empty();
-  std::string problem;
-  if (is_folder) {
-    problem = find_key_problem_in_folder(location, *secret);
-  } else if (keeps_location && is_key_new) {
-    // Setup does not contact the S3 server, so it assumes that a bucket in use holds backups already.
+  std::string problem = is_folder ? find_key_problem_in_folder(location, *secret) : "";
+  const bool is_certain = !problem.empty();
+  // A location that is in use may hold backups that setup cannot see. Setup does not contact an S3 server,
+  // and a folder may be on a share that is not mounted. A newly generated key cannot fit such backups.
+  if (!is_certain && keeps_location && is_key_new && (!is_folder || plan.creates_backup_key)) {
     problem = fmt::format(
         "the backups in {} may have been made with another key or without one; give their key with "
         "--backup-key-file FILE, or name a new, empty location for a new key with --backup-to",
@@ -72,7 +76,7 @@ base::Result<void> check_backup_key(const Request& request, const Machine& machi
     return refusal("BACKUP_KEY", problem);
   }
   plan.warnings.push_back(
-      {"BACKUP_KEY", fmt::format("new backups {} fail, because {}", is_folder ? "will" : "may", problem)});
+      {"BACKUP_KEY", fmt::format("new backups {} fail, because {}", is_certain ? "will" : "may", problem)});
   return {};
 }
 

@@ -193,8 +193,7 @@ class Installation {
       made = made ? undo_.make_folder(paths_.tls, 0755, machine_.service_user) : made;
     }
     const std::string backups = backup_folder_of(plan_.settings);
-    if (!made || backups.empty() ||
-        (plan_.data_step == DataStep::keep && !plan_.changes.contains("backup-to"))) {
+    if (!made || backups.empty() || keeps_data_and_backup_location()) {
       return made;
     }
     // Give the backup folder to the service's user if it is new or empty. A folder with contents may be
@@ -215,8 +214,13 @@ class Installation {
     return {};
   }
 
+  [[nodiscard]] bool keeps_data_and_backup_location() const {
+    return plan_.data_step == DataStep::keep && !plan_.changes.contains("backup-to");
+  }
+
   base::Result<void> warn_of_unreachable_backup_folder() {
-    if (const std::string backups = backup_folder_of(plan_.settings); service_.is_locked_out_of(backups)) {
+    if (const std::string backups = backup_folder_of(plan_.settings);
+        !keeps_data_and_backup_location() && service_.is_locked_out_of(backups)) {
       reporter_.warn(
           {"BACKUP_FOLDER",
            fmt::format(

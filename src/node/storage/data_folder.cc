@@ -352,7 +352,9 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
     return std::unexpected(
         opened.error().describe() +
         ". If the other nodes have a majority, run parleyd once with its usual settings and --set-aside, and "
-        "then start the node again. A single server must be restored from a backup.");
+        "then start the node again. Unless its --join or --cluster already names another node, add its --id "
+        "and --join, so that it does not begin a new chat. Without such a majority, follow \"Recover from a "
+        "disaster\" in the manual.");
   }
   if (!opened) {
     return std::unexpected(opened.error().disk ? describe_folder_error(path, *opened.error().disk)
