@@ -100,6 +100,15 @@ class Safeguards(ProgramTest):
         self.assertNotIn("--recover-alone", output)
         self.assertIn("the same --id", output)
 
+    def test_doctor_does_not_count_a_lost_member_whose_address_a_new_node_has_taken(self) -> None:
+        cluster, _ = self.start_cluster_with_message(3)
+        cluster.kill_node(3)
+        for ports in (cluster.client, cluster.peer, cluster.http):
+            ports[4] = ports[3]
+        cluster.start_node(4)
+        finding = f"node 3 does not respond at --peer 127.0.0.1:{cluster.peer[3]}, which node 4 now uses"
+        wait_until(lambda: finding in self.shell("parley cluster doctor --data n1 || true"), "the doctor reports node 3")
+
     def test_reset_deletes_data_only_if_a_running_cluster_has_a_copy(self) -> None:
         cluster, token = self.start_cluster_with_message(3)
         cluster.stop_node(3)

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <future>
 #include <memory>
 #include <regex>
@@ -42,8 +43,27 @@ std::string read_ca_fingerprint(const base::Address& peers, tls::BlockingConnect
              : std::string();
 }
 
-NodeObservation examine_node(const v1::Node& node, const std::string& cluster_id,
+// If the local node has no contact with `node`, returns another member that is running at the same peer
+// address, or null. That happens if a machine has lost its data, and has joined again under a new node id.
+const v1::Node* find_new_owner_of_address(const v1::Node& node, const v1::GetStatusResponse& status) {
+  const auto is_running = [&status](const v1::Node& member) {
+    return member.healthy() || member.id() == status.node_id();
+  };
+  const auto found = std::ranges::find_if(status.nodes(), [&](const v1::Node& other) {
+    return is_running(other) && other.peer_addr() == node.peer_addr();
+  });
+  return is_running(node) || node.peer_addr().empty() || found == status.nodes().end() ? nullptr : &*found;
+}
+
+NodeObservation examine_node(const v1::Node& node, const v1::GetStatusResponse& status,
                              tls::BlockingConnection::Time deadline) {
+  // The probes below do not check who responds, so they would mistake the address's new owner for `node`.
+  if (const v1::Node* const owner = find_new_owner_of_address(node, status)) {
+    return {
+        .id = node.id(),
+        .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
+        .closed_ports = {fmt::format("--peer {}, which node {} now uses", node.peer_addr(), owner->id())}};
+  }
   // An address that is not known yet gets port 0 here. For example, a node that has never run has not
   // announced its client and web addresses.
   const auto clients = base::parse_address(node.client_addr()).value_or(base::Address());
@@ -63,8 +83,8 @@ NodeObservation examine_node(const v1::Node& node, const std::string& cluster_id
       .id = node.id(),
       .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
       .is_in_contact = node.healthy(),
-      .report =
-          health::probe_node({node.client_addr(), node.peer_addr(), node.http_addr()}, cluster_id, deadline)};
+      .report = health::probe_node({node.client_addr(), node.peer_addr(), node.http_addr()},
+                                   status.cluster_id(), deadline)};
   if (observation.report && observation.report->certificate_left_s) {
     auto connection = tls::BlockingConnection::connect(clients, deadline);
     if (connection && connection->start_tls(tls::Context::for_unverified_client(), web_app.host) &&
@@ -164,8 +184,7 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
   const auto deadline = std::chrono::steady_clock::now() + context.timeout() / 2;
   std::vector<std::future<NodeObservation>> examinations;
   for (const v1::Node& node : status->nodes()) {
-    examinations.push_back(
-        std::async(std::launch::async, examine_node, node, status->cluster_id(), deadline));
+    examinations.push_back(std::async(std::launch::async, examine_node, node, std::cref(*status), deadline));
   }
   const std::vector<Finding> task_findings = fetch_task_findings(context, *admin);
   std::vector<NodeObservation> nodes;
