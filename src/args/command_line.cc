@@ -116,12 +116,13 @@ class CommandLineParser {
     if (syntax_ == Syntax::standard) {
       // Report unexpected words before missing options, because a required option may just have been
       // mistyped.
-      check_complete();
+      check_unexpected_words();
       check_option_rules();
     } else {
       check_option_rules();
-      check_complete();
+      check_unexpected_words();
     }
+    check_missing_words();
     result_.action = has_error() ? ParseAction::error : ParseAction::run;
     result_.path = path_;
     result_.has_double_dash = seen_double_dash_;
@@ -396,13 +397,7 @@ class CommandLineParser {
     }
   }
 
-  // Reports the errors that show only after the last word: unexpected words, or a missing command or
-  // argument.
-  void check_complete() {
-    const Command& command = *path_.back();
-    if (has_unknown_command_) {
-      return;
-    }
+  void check_unexpected_words() {
     if (const auto& surplus = result_.unexpected_words; !surplus.empty()) {
       std::string words;
       for (const std::string& word : surplus) {
@@ -411,6 +406,11 @@ class CommandLineParser {
       record_error(ErrorKind::unexpected_words,
                    "unexpected arguments:" + words + hint_for_unexpected(surplus.front()));
     }
+  }
+
+  // Reports a missing command or argument.
+  void check_missing_words() {
+    const Command& command = *path_.back();
     if (!command.subcommands.empty()) {
       record_error(ErrorKind::missing_required, "no command was given");
     }

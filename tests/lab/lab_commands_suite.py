@@ -40,6 +40,7 @@ class CommandLine(LabTest):
                             "check-raft --terms none": "--terms",
                             "check-raft --terms 99": "terms must be between",
                             "check-raft --preset huge": 'no preset "huge"',
+                            "client messages": "--protocol is required",
                             "serve --id 1": "--protocol is required",
                             "serve --protocol bully": "--id is required",
                             f"serve --protocol bully --id 4 --servers {one}": "server 4 is not among the servers",
@@ -66,7 +67,7 @@ class Replay(LabTest):
     def test_describes_a_trace_under_its_own_protocol_and_under_another(self):
         (self.folder / "saved.json").write_bytes(SPLIT_BRAIN.read_text().replace("\n", "\r\n").encode("utf-8-sig"))
         printed = self.command(LAB, "replay", "saved.json", "--svg", "run.svg")
-        self.assertRegex(printed, r"(?s)Split brain.*\n +2\. Alice.*Lunch at noon.*\nBroken promise: No acknowledged message is lost")
+        self.assertRegex(printed, r"(?s)Split brain.*\n +2\. Alice.*Lunch at noon.*\nBroken promise: nothing-lost, which says")
         self.assertEqual(ElementTree.parse(self.folder / "run.svg").getroot().tag, "{http://www.w3.org/2000/svg}svg")
         self.assertTrue(self.command(LAB, "replay", "saved.json", "--protocol", "raft").endswith("No promise was broken.\n"))
 

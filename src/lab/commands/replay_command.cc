@@ -55,7 +55,8 @@ void print_steps(const Schedule& schedule, const RunRecord& record) {
 
 void print_verdict(const RunRecord& record) {
   for (const Violation& violation : record.violations) {
-    print_line(fmt::format("Broken promise: {}.", promise_title(violation.promise)));
+    print_line(fmt::format("Broken promise: {}, which says \"{}\".", promise_name(violation.promise),
+                           promise_title(violation.promise)));
   }
   if (record.stopped_in_step) {
     print_line("The simulator stopped the run before its end.");
