@@ -110,14 +110,14 @@ std::optional<Finding> compare_cas(const std::vector<NodeObservation>& nodes) {
 // on the other nodes, because the whole cluster must share one CA.
 std::string remedy_for_plaintext(const NodeObservation& node, const std::vector<NodeObservation>& nodes) {
   if (node.report->certificate_left_s) {
-    return "remove --insecure once all nodes use --tls with the same CA";
+    return "once all nodes use --tls with the same CA, switch all clients and bots to TLS; then put https:// "
+           "into --advertise-http, remove --insecure, and restart one node at a time";
   }
   const auto with_ca = std::ranges::find_if(nodes, is_tls_member);
   if (with_ca == nodes.end()) {
-    return "run parley cluster init-tls on one machine only, because all nodes must share one CA, and "
-           "restart "
-           "that node with --tls and --insecure; then follow \"Turn on TLS in a running cluster\" on the "
-           "manual's page \"Manage certificates\"";
+    return "run parley cluster init-tls DIR --domain DOMAIN on one machine only, because all nodes must "
+           "share one CA, and restart that node with --tls DIR and --insecure; then follow \"Turn on TLS in "
+           "a running cluster\" on the manual's page \"Manage certificates\"";
   }
   return fmt::format(
       "node {0} already has the cluster's CA, so do not create another; run parley cluster code DIR on node "

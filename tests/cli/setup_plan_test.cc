@@ -326,6 +326,7 @@ TEST_F(SetupPlan, NeverStartsASecondChatOnAMachineThatLostItsData) {
   EXPECT_THAT(refusal_message(), HasSubstr("disk is mounted"));
   machine_.recorded_members = 3;
   EXPECT_THAT(refusal_message(), HasSubstr("parley cluster invite"));
+  EXPECT_THAT(refusal_message(), HasSubstr("To let its node rejoin, run `parleyd --config"));
 }
 
 TEST_F(SetupPlan, ContinuesWithTheDataOfAnInterruptedRun) {

@@ -77,7 +77,7 @@ TEST(Diagnosis, AdvisesCreatingOnlyOneCaWhileTlsIsTurnedOn) {
   const NodeReport without_tls{.accepts_plaintext = true};
   const NodeReport with_tls{.certificate_left_s = 2e6, .accepts_plaintext = true};
   EXPECT_THAT(certificate_findings({without_tls, without_tls}).at(1).remedy,
-              HasSubstr("init-tls on one machine only"));
+              HasSubstr("DOMAIN on one machine only"));
   const std::vector<Finding> findings = certificate_findings({without_tls, with_tls});
   EXPECT_THAT(findings.at(0).remedy, AllOf(HasSubstr("parley cluster code DIR on node 2's machine"),
                                            HasSubstr("join-tls"), Not(HasSubstr("init-tls"))));

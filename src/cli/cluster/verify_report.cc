@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "base/text/count_with_noun.h"
 #include "base/text/terminal_escaping.h"
 
 namespace parley::cli {
@@ -67,9 +68,9 @@ std::vector<std::string> format_verify_table(const v1::VerifyFilesResponse& resp
   std::vector<std::string> lines{"", "node    chunks  files"};
   for (const v1::NodeFiles& node : response.nodes()) {
     std::string description =
-        node.lacking() == 0
-            ? "complete"
-            : fmt::format("{} MISSING: no other node supplied them, or the disk is full", node.lacking());
+        node.lacking() == 0 ? "complete"
+                            : fmt::format("{} MISSING, because no other node had a copy or the disk is full",
+                                          base::count_with_noun(node.lacking(), "chunk"));
     description += node.mended() == 0 ? "" : fmt::format("; {} repaired from other nodes", node.mended());
     lines.push_back(fmt::format("{:>4}  {:>8}  {}", node.node_id(),
                                 node.silent() ? "-" : std::to_string(node.chunks()),

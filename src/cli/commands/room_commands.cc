@@ -185,7 +185,7 @@ void add_update_commands(Command& room, const RoomArgsPtr& args) {
   const auto make_private =
       update_room_command([](v1::UpdateRoomRequest& request, const RoomArgs& command_args) -> std::string {
         request.set_by_invitation(!command_args.undoes);
-        return command_args.undoes ? "anyone can now join" : "only owners can now add members to";
+        return command_args.undoes ? "anyone can now join" : "only members can now see";
       });
   const auto archive =
       update_room_command([](v1::UpdateRoomRequest& request, const RoomArgs& command_args) -> std::string {

@@ -66,6 +66,13 @@ base::Result<DataStep> step_for_new_chat(const Request& request, const Machine& 
   if (machine.has_data && chat_address_of(machine.settings)) {
     return DataStep::keep;
   }
+  if (!machine.has_data && machine.recorded_members > 1) {
+    return conflict(fmt::format(
+        "this machine is a member of a cluster, but {} is empty. To let its node rejoin, run `parleyd "
+        "--config {}`, stop it with Ctrl-C once it has logged \"ready:\", and repeat this command. To add "
+        "the machine as a new node instead, run `parley cluster invite` on another member",
+        machine.paths.data, machine.paths.settings_file));
+  }
   if (machine.settings.contains("join") || machine.settings.contains("cluster") ||
       machine.recorded_members > 1) {
     return conflict(

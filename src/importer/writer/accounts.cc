@@ -67,8 +67,10 @@ Status Accounts::check_links() const {
   for (const auto& [name, account] : links_) {
     const auto matched = matched_.find(name);
     if (!existing_.contains(account)) {
-      return std::unexpected(fmt::format(
-          "cannot link the export's user {}, because this chat has no account named {}", name, account));
+      return std::unexpected(
+          fmt::format("cannot link the export's user {}, because this chat has no account named {}; the form "
+                      "is --link USER=ACCOUNT",
+                      name, account));
     }
     if (matched == matched_.end()) {
       return std::unexpected(

@@ -324,6 +324,18 @@ void limit_sqlite_wal(wal::FileSystem& files, const std::string& path, chat::Sta
   }
 }
 
+// Explains why the log in the data folder `path` could not be opened.
+std::string describe_log_error(const std::string& path, const wal::OpenError& error) {
+  if (error.damage) {
+    return error.describe() +
+           ". If the other nodes have a majority, run parleyd once with --set-aside and the node's usual "
+           "--config or --data, and then start the node again. Unless its --join or --cluster already names "
+           "another node, add its --id and --join, so that it does not begin a new chat. Without such a "
+           "majority, follow \"Recover from a disaster\" in the manual.";
+  }
+  return error.disk ? describe_folder_error(path, *error.disk) : error.describe();
+}
+
 }  // namespace
 
 std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, const std::string& path,
@@ -348,17 +360,8 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
     }
   }
   auto opened = wal::Log::open(files, path + "/log", log_options);
-  if (!opened && opened.error().damage) {
-    return std::unexpected(
-        opened.error().describe() +
-        ". If the other nodes have a majority, run parleyd once with its usual settings and --set-aside, and "
-        "then start the node again. Unless its --join or --cluster already names another node, add its --id "
-        "and --join, so that it does not begin a new chat. Without such a majority, follow \"Recover from a "
-        "disaster\" in the manual.");
-  }
   if (!opened) {
-    return std::unexpected(opened.error().disk ? describe_folder_error(path, *opened.error().disk)
-                                               : opened.error().describe());
+    return std::unexpected(describe_log_error(path, opened.error()));
   }
   DataFolder folder{
       .log = std::move(opened->log), .recovered = std::move(opened->recovered), .must_join = has_join_marker};
