@@ -1,5 +1,5 @@
-// The health checks of the nodes' certificates, of their CAs and of unencrypted traffic. The function is
-// pure.
+// The health checks of the nodes' certificates, of their CAs and of unencrypted traffic. The checks are pure
+// functions.
 #pragma once
 
 #include <vector>

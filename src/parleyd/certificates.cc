@@ -97,7 +97,8 @@ std::expected<std::vector<std::string>, std::string> check_certificates(const Op
   if (const auto problem = certificates->problem(); problem.kind == tls::ProblemKind::missing_issuer) {
     warnings.push_back(problem.text);
   } else if (problem.kind == tls::ProblemKind::wrong_name && options.acme) {
-    // This check sees only the certificate from the cluster's CA, which the public certificate will replace.
+    // This check sees only the certificate that the cluster's CA has issued. The public certificate will
+    // replace that certificate, so a wrong name causes only a warning.
     warnings.push_back(
         "the cluster's CA may not certify " + options.acme->domain +
         ", so clients can use that name only once the node has the public certificate from --acme");

@@ -143,7 +143,9 @@ test('open lists must be loaded again if the reload after an erasure overtakes t
   await until(() => chat.team.messages.listGeneration.value > before, 'the next generation');
 });
 
-// The pins are left out, because the fake cluster lists pins only if every message is pinned.
+// This test leaves out the list of pins. The fake cluster ignores `pinnedOnly` and returns all messages. The
+// web app shows no pins if such a response contains an unpinned message, and this test posts unpinned
+// messages.
 test.each(['saved messages', 'search results'] as const)(
   'a list of %s is loaded again only if an erasure removes a reply to a listed message',
   async (list) => {

@@ -220,8 +220,9 @@ base::Result<void> check_rotation_after_removal(const std::string& data, std::ui
   return {};
 }
 
-// Returns true if a rotation is in progress that will shut out a node that has just been removed. If that
-// node has the new key, the leader begins a second rotation instead of finishing the first.
+// Returns true if a rotation is in progress that will shut out a node that has just been removed. The node is
+// shut out even if it already has the new key, because the leader then begins a second rotation instead of
+// finishing the first.
 bool will_rotation_shut_out_removed_node(const std::string& data) {
   const auto give_up_at = RotationClock::now() + kRotationProbeTimeout;
   while (RotationClock::now() < give_up_at) {
@@ -229,8 +230,9 @@ bool will_rotation_shut_out_removed_node(const std::string& data) {
     if (!rotation) {
       return false;
     }
-    // Once every member has completed the last phase, the leader may have decided before the removal to
-    // finish the rotation. So wait for the leader's decision in that case.
+    // If every member has completed the last phase, the leader may have decided to finish the rotation. If
+    // that decision came before the removal, no second rotation follows. So poll until the status shows what
+    // the leader has decided.
     if (rotation->phase() != v1::CA_ROTATION_PHASE_RETIRING || !rotation->waiting_for_node_ids().empty()) {
       return !describe_rotation_phase(rotation->phase()).empty();
     }

@@ -33,9 +33,9 @@ using health::Finding;
 using health::Health;
 using health::NodeObservation;
 
-// Returns the hash of the CA that a node presents on its peer port, or an empty string after a failure. The
-// handshake is that of a joining machine, which is the only kind that needs no certificate. Nothing is sent
-// after the handshake.
+// Returns the hash of the CA that a node presents on its peer port, or an empty string after a failure. This
+// function uses the same handshake as a joining machine, because every other handshake on that port needs a
+// client certificate. Nothing is sent after the handshake.
 std::string read_ca_fingerprint(const base::Address& peers, tls::BlockingConnection::Time deadline) {
   auto connection = tls::BlockingConnection::connect(peers, deadline, std::chrono::seconds(1));
   return connection && connection->start_tls(tls::Context::for_join(), {})
@@ -44,7 +44,8 @@ std::string read_ca_fingerprint(const base::Address& peers, tls::BlockingConnect
 }
 
 // If the local node has no contact with `node`, returns another member that is running at the same peer
-// address, or null. That happens if a machine has lost its data, and has joined again under a new node id.
+// address, or null if there is none. Two members share an address if a machine has lost its data, and has
+// joined again under a new node id.
 const v1::Node* find_new_owner_of_address(const v1::Node& node, const v1::GetStatusResponse& status) {
   const auto is_running = [&status](const v1::Node& member) {
     return member.healthy() || member.id() == status.node_id();

@@ -36,7 +36,8 @@ base::Result<void> check_backup_key(const Request& request, const Machine& machi
   }
   const std::string key_file = value_of(plan.settings, "backup-key-file");
   const bool is_key_new = plan.files.contains(key_file);
-  // Do not touch the folder without need, because reading from an unreachable network share can block.
+  // Skip the check if the data, the key and the location all stay the same. The check may read the backup
+  // folder, and reading from an unreachable network share can block.
   if (plan.data_step == DataStep::keep && !is_key_new && !plan.changes.contains("backup-to")) {
     return {};
   }
@@ -46,7 +47,9 @@ base::Result<void> check_backup_key(const Request& request, const Machine& machi
                                                                 : value_of(machine.files, "backup-key-file"));
   }
   if (!secret) {
-    // parleyd reports an invalid key when it checks the settings, but it names only the installed copy.
+    // parleyd reports an invalid key later, when it checks the settings. However, its message names the copy
+    // of the key file that setup installs. So if the key comes from --backup-key-file, refuse it here, with a
+    // message that names the operator's own file.
     return is_key_new && !request.backup_key_source.empty()
                ? refusal("SETTINGS", request.backup_key_source + ": " + secret.error().message)
                : base::Result<void>();

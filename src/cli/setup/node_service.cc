@@ -57,8 +57,9 @@ bool has_process_exited(pid_t process) {
   return status.empty() || (status.contains("State:\tZ") && status.contains("Threads:\t1\n"));
 }
 
-// Returns the words that run a following command with the node's user and groups. systemd gives a service its
-// user's supplementary groups, whereas a node in the background has none.
+// Returns a prefix that makes a command run with the node's user and groups. systemd gives a service its
+// user's supplementary groups. Without systemd, setup starts the node in the background, with no
+// supplementary groups.
 std::vector<std::string> switch_user_command(const Machine& machine) {
   return {"setpriv", fmt::format("--reuid={}", machine.service_user.user),
           fmt::format("--regid={}", machine.service_user.group),
@@ -192,7 +193,8 @@ bool NodeService::is_locked_out_of(const std::string& path) const {
     command.insert(command.end(), {"test", "-e", target});
     return run_program(command).has_value();
   };
-  // Every user can reach the root folder, so a failure there means that the switch of user has failed.
+  // can_reach() also returns false if this process cannot switch to the node's user. Testing "/" rules that
+  // out, because every user can reach "/".
   return machine_.service_user.user != ::geteuid() && ::access(path.c_str(), F_OK) == 0 && !can_reach(path) &&
          can_reach("/");
 }

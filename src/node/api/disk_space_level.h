@@ -42,7 +42,7 @@ class SpaceGauge {
     return level_;
   }
   [[nodiscard]] SpaceLevel level() const { return level_; }
-  // Returns the free space with which a disk that has this reserve leaves the level `critical`.
+  // Returns how much free space a disk with this reserve needs to recover from the level `critical`.
   [[nodiscard]] static std::uint64_t bytes_to_recover(std::uint64_t reserve_bytes) {
     return reserve_bytes / 2 * 3;
   }

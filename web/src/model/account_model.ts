@@ -440,7 +440,8 @@ export class AccountModel implements FeedHandler {
     void this.outbox.updateQuotes();
     const { store, account } = this.#context;
     // The event for "Delete for me" names no conversation, so any cached page may contain the message. An erasure needs
-    // nothing more here, because #applyErasure() updates the drafts and has all cached pages deleted.
+    // nothing more here, because #applyErasure() updates the drafts and schedules the deletion of all cached
+    // pages.
     if (kind === 'deleted' && value.conversationId === 0n)
       updateAllCachedPages(store, account, this.#textChanges).catch(ignoreDatabaseError);
     if (kind !== 'messageChanged' || !value.message) return;

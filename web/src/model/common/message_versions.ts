@@ -79,7 +79,8 @@ export function mapQuotes(message: Message, update: (quote: Quote) => Quote): Me
   });
 }
 
-// Updates `message` if it quotes `changed`, or if `changed` is the last reply in its thread.
+// Updates `message` if it quotes `changed`, or if `changed` is the last reply in the thread that `message`
+// starts.
 export const withQuoteUpdated = (message: Message, changed: Message): Message =>
   mapQuotes(message, (quote) => (quote.messageId === changed.id ? quoteOf(changed) : quote));
 

@@ -67,7 +67,8 @@ export class TextChanges {
     this.#reloadLists();
   }
 
-  // Must be called with each message of a list that shows the numbers of replies.
+  // If a list shows how many replies its messages have, it must pass each message to this method. apply() can
+  // then reload the lists when an erasure removes a reply to such a message.
   recordListed({ id, details }: Message): void {
     if (details?.thread) this.#listedThreads.add(id);
   }
