@@ -331,8 +331,9 @@ class RetrySuite : public ::testing::Test {
     expect_nothing_changed(users, sessions, before);
   }
 
-  // Sends every write to `node` through a proxy that drops the replies. `any_token` is any valid session
-  // token. The clients use it only to connect, and send each write with the token of that write.
+  // Sends every write to `node` through a proxy that drops the replies, with a separate client for each
+  // write. `any_token` is any valid session token, which the clients need only to connect. Each Write
+  // supplies its own token for the call.
   void send_with_lost_replies(int node, const std::vector<Write>& writes,
                               const std::string& any_token) const {
     FaultyProxy proxy(cluster_.client_address(node));
