@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "cli/setup/backup_key_check.h"
 #include "cli/setup/inspection.h"
 #include "cli/setup/installation.h"
