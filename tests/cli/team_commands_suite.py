@@ -199,6 +199,7 @@ class TeamCommands(unittest.TestCase):
                 (ann, ("history", room[1:]), 1, f"write '{room}'"),
                 (ann, ("history", "erased-1"), 1, "inbox lists the messages from deleted accounts"),
                 (ann, ("send", room, "hi", "--thread", 1), 0, "--thread was sent as part of the text"),
+                (ann, ("send", room, "--file", __file__, "see", "--reply-to", 1), 0, "--reply-to was sent as part of the text"),
                 (admin, ("admin", "erase", bob.name, "--keep-messages"), 2, f"the existing account {bob.name}"),
                 (ann, ("leave", f"{bob.name},nobody"), 1, "nobody: Account does not exist"),
                 (bob, ("leave", f"{ann.name},outsider-bot"), 1, "not in a group with exactly these users"),

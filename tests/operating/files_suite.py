@@ -94,7 +94,7 @@ class Files(CliTest):
                 ("seq 200000 | ann send bob --file a.png --file -", 1, "your storage limit"), ("ann me --picture a.png", 1, "PNG"),
                 ("ann send bob --file a.png face", 2, "before each"), ("bob search stdin", 0, "both"),
                 ("bob admin limits --file 1", 1, "admin"), ("ann admin limits --file 2GB", 1, "1 GiB"), ("ann admin limits --file -1", 2, "not a size"),
-                (f"bob delete-file {file}", 1, "file was not found"), ("ann send bob try --file a.png 2>&1", 0, "no file was sent")):
+                (f"bob delete-file {file}", 1, "file was not found"), ("ann send bob try --file a.png 2>&1", 0, "--file was sent as part of the text")):
             self.assertIn(message, self.shell(line, code), line)
         self.assertEqual(self.run_as("ann", "files", "--mine"), before)
 

@@ -65,9 +65,8 @@ void warn_about_option_in_text(const std::vector<std::string>& words) {
   if (words.size() > 2) {
     const std::string& option = words.rbegin()[1];
     if (option == "--file" || option == "--thread" || option == "--reply-to") {
-      print_diagnostic(
-          fmt::format("{0}{1} was sent as part of the text; to use it as an option, put {1} before the text",
-                      option == "--file" ? "no file was sent, because " : "", option));
+      print_diagnostic(fmt::format(
+          "{0} was sent as part of the text; to use it as an option, put {0} before the text", option));
     }
   }
 }
@@ -91,9 +90,7 @@ ExitCode send_request(CliContext& context, const SendOptions& options,
     print_line(fmt::format(
         "sent [{}] to {}", response.message().id(),
         base::escape_line(request.room_id() == 0 ? response.message().recipient() : options.recipient)));
-    if (options.files.empty()) {
-      warn_about_option_in_text(options.words);
-    }
+    warn_about_option_in_text(options.words);
   });
   if (const auto* const done = std::get_if<client::Done<v1::SendMessageResponse>>(&outcome)) {
     // Warn about mentions that notified nobody. The message is already sent, so a signal such as Ctrl-C only
