@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+#include "health/list_nodes.h"
+
 namespace parley::health {
 namespace {
 
@@ -93,8 +95,7 @@ std::optional<Finding> compare_cas(const std::vector<NodeObservation>& nodes) {
   std::vector<std::string> groups;
   groups.reserve(ids_by_ca.size());
   for (const auto& [fingerprint, ids] : ids_by_ca) {
-    groups.push_back(fmt::format("node{} {} (SHA-256 {:.8}...)", ids.size() == 1 ? "" : "s",
-                                 fmt::join(ids, ", "), fingerprint));
+    groups.push_back(fmt::format("{} (SHA-256 {:.8}...)", list_nodes(ids), fingerprint));
   }
   std::ranges::sort(groups);
   return certificate_finding(

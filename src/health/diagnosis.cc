@@ -10,6 +10,7 @@
 #include <map>
 
 #include "health/certificate_diagnosis.h"
+#include "health/list_nodes.h"
 
 namespace parley::health {
 namespace {
@@ -156,8 +157,7 @@ Finding check_versions(const std::vector<NodeObservation>& nodes) {
   }
   std::vector<std::string> lines;
   for (const auto& [version, ids] : by_version) {
-    lines.push_back(
-        fmt::format("{} on node{} {}", version, ids.size() == 1 ? "" : "s", fmt::join(ids, ", ")));
+    lines.push_back(fmt::format("{} on {}", version, list_nodes(ids)));
   }
   const bool differ = lines.size() > 1;
   return {"versions", differ ? Health::warning : Health::ok, fmt::to_string(fmt::join(lines, "; ")),

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "health/delivery_diagnosis.h"
+#include "health/list_nodes.h"
 
 namespace parley::health {
 namespace {
@@ -186,9 +187,7 @@ void add_backup_findings(const BackupState& backups, std::int64_t now_unix_s,
 
 Finding check_rotation(const RotationState& rotation, std::int64_t now_unix_s) {
   const auto& nodes = rotation.waiting_for_nodes;
-  const std::string awaited =
-      nodes.empty() ? "the leader"
-                    : fmt::format("node{} {}", nodes.size() == 1 ? "" : "s", fmt::join(nodes, ", "));
+  const std::string awaited = nodes.empty() ? "the leader" : list_nodes(nodes);
   if (!is_stuck(rotation, now_unix_s)) {
     return {kRotationSubject, Health::ok,
             "a rotation of the cluster's CA is in progress, and is waiting for " + awaited};

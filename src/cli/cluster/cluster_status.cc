@@ -11,6 +11,7 @@
 
 #include "base/net/address.h"
 #include "base/text/terminal_escaping.h"
+#include "health/list_nodes.h"
 
 namespace parley::cli {
 namespace {
@@ -95,11 +96,6 @@ std::string describe_tolerance(int spare_voters) {
                            : fmt::format("the chat survives the loss of {} of the voters", spare_voters);
 }
 
-// Returns text such as "node 2" or "nodes 1, 2".
-std::string list_nodes(const std::vector<std::uint32_t>& ids) {
-  return fmt::format("node{} {}", ids.size() == 1 ? "" : "s", fmt::join(ids, ", "));
-}
-
 // A cluster with learners may tolerate fewer failures than its number of nodes suggests. Returns a note that
 // says how many voters can fail, or an empty string if all nodes are voters.
 std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
@@ -119,8 +115,8 @@ std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
   }
   const int majority = static_cast<int>(voters.size()) / 2 + 1;
   return fmt::format(
-      "only {} can vote, and {}; {} will vote {}", list_nodes(voters),
-      describe_tolerance(reachable_voters - majority), list_nodes(learners),
+      "only {} can vote, and {}; {} will vote {}", health::list_nodes(voters),
+      describe_tolerance(reachable_voters - majority), health::list_nodes(learners),
       status.nodes_size() == 2 ? "when a third node joins" : "after connecting and catching up");
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "health/list_nodes.h"
 #include "health/task_diagnosis.h"
 #include "operations/file_store/claim.h"
 
@@ -34,10 +35,6 @@ std::vector<std::uint32_t> members_without(const MemberReports& reports, const a
   return ids;
 }
 
-std::string name_nodes(const std::vector<std::uint32_t>& ids) {
-  return fmt::format("{} {}", ids.size() == 1 ? "node" : "nodes", fmt::join(ids, ", "));
-}
-
 Finding describe_move(std::string description) {
   return store_finding(Health::warning, std::move(description),
                        "keep all nodes running; parley cluster file-store --wait follows the move");
@@ -62,7 +59,7 @@ Finding describe_current_place(FilePlace place, const MemberReports& reports, bo
                                       "correct the problem that the leader reports")
                       : describe_move(move + " is about to begin");
   }
-  return store_finding(Health::warning, move + " waits for " + name_nodes(others),
+  return store_finding(Health::warning, move + " waits for " + health::list_nodes(others),
                        "give all nodes the same file-store and keep-files settings, start any node that is "
                        "down, and upgrade any node that runs an older release");
 }
@@ -82,11 +79,11 @@ Finding describe_freeing(const MemberReports& reports) {
   }
   if (!silent.empty()) {
     return store_finding(Health::warning,
-                         phase + "; waiting for " + name_nodes(silent) + ", which did not respond",
+                         phase + "; waiting for " + health::list_nodes(silent) + ", which did not respond",
                          "start or reconnect each such node, or remove it from the cluster");
   }
   const auto busy = members_without(reports, [](const auto& report) { return report.surplus_blobs == 0U; });
-  return describe_move(phase + (busy.empty() ? "" : "; waiting for " + name_nodes(busy)) +
+  return describe_move(phase + (busy.empty() ? "" : "; waiting for " + health::list_nodes(busy)) +
                        (most_blobs == 0 ? "" : fmt::format(", with up to {} chunks left", most_blobs)));
 }
 
@@ -154,7 +151,7 @@ std::vector<Finding> diagnose_file_store(const node::FileStorageRecord& record, 
                                          bool is_rehearsal) {
   std::vector<Finding> findings{describe_phase(record, reports, is_rehearsal)};
   for (const auto& [id, report] : reports) {
-    const std::string name = name_nodes({id.value()});
+    const std::string name = health::list_nodes({id.value()});
     const bool lacks_support = report ? !report->place : report.error().code == base::Code::unimplemented;
     if (lacks_support && record.phase != node::FilePhase::on_nodes) {
       findings.push_back(store_finding(
