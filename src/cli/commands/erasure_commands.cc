@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/text/ascii_case.h"
 #include "base/text/count_with_noun.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
@@ -61,9 +62,47 @@ ExitCode rename_account(RpcHelper& rpc, const ErasureArgs& args) {
                                               fmt::format("{} is now called {}", args.name, args.new_name));
 }
 
+// Anyone can register the anonymous name of an erased account, such as "erased-42". Prints an error if an
+// erased account and an existing account both have `name`, because the admin may mean either of them.
+ExitCode check_name_is_unambiguous(RpcHelper& rpc, const std::string& name) {
+  if (!name.starts_with("erased-")) {
+    return ExitCode::done;
+  }
+  v1::ListPeopleRequest by_name;
+  by_name.set_pattern(name);
+  const auto existing = rpc.read<v1::ListPeopleResponse>(by_name);
+  if (!existing || existing->people().empty()) {
+    return existing ? ExitCode::done : existing.error();
+  }
+  v1::ListDeletedAccountsRequest request;
+  request.set_page_size(base::kMaxPageSize);
+  do {
+    const auto page = rpc.read<v1::ListDeletedAccountsResponse>(request);
+    if (!page) {
+      return page.error();
+    }
+    for (const v1::DeletedAccount& entry : page->accounts()) {
+      if (entry.erased() && entry.account().name() == name) {
+        return rpc.context().fail_usage(fmt::format(
+            "two accounts are called {}, so nothing was erased; add --account-id {} for the erased account, "
+            "or --account-id {} for the existing one",
+            name, entry.account().id(), existing->people(0).account().id()));
+      }
+    }
+    request.set_page_token(page->next_page_token());
+  } while (!request.page_token().empty());
+  return ExitCode::done;
+}
+
 ExitCode erase_person(RpcHelper& rpc, const ErasureArgs& args) {
   if (args.erases_messages == args.keeps_messages) {
     return rpc.context().fail_usage("choose exactly one of --with-messages and --keep-messages");
+  }
+  if (args.account_id == 0) {
+    if (const ExitCode code = check_name_is_unambiguous(rpc, base::to_lower_ascii(args.name));
+        code != ExitCode::done) {
+      return code;
+    }
   }
   // A deleted account can have the same name as an existing one, so say which of the two is erased.
   const std::string account = args.account_id == 0

@@ -133,6 +133,19 @@ class Erasure(CliTest):
         self.assertEqual(self.deletions_before_last_message(), [direct])
         self.assertEqual(self.deletions_before_last_message("--all"), [direct, public])
 
+    def test_name_of_both_an_erased_and_an_existing_account_needs_an_id(self) -> None:
+        self.admin("erase firstlogin --keep-messages --yes")
+        erased_id, name = self.admin("deleted-accounts").split()[:2]
+        self.assertIn("add --account-id", self.admin(f"erase {name} --with-messages --yes", code=1))
+
+        self.run_as("cy", "register", name)
+        existing_id = self.read("cy", "AccountService/GetAccount", name=name)["account"]["id"]
+        self.assertRegex(self.admin(f"erase {name.upper()} --with-messages --yes", code=2),
+                         f"--account-id {erased_id} for the erased account, or --account-id {existing_id} for the existing one")
+        self.assertEqual(len(self.admin("deleted-accounts").splitlines()), 1)
+        self.admin(f"erase {name} --account-id {existing_id} --with-messages --yes")
+        self.assertIn(f"erased-{existing_id}", self.admin("deleted-accounts"))
+
     def test_resumed_watch_gets_no_expired_text(self) -> None:
         write(self.nodes, "AdminService/EraseAccount", self.token("ann"), name="firstlogin")
         self.admin("retention 1 --yes")
