@@ -10,9 +10,9 @@
 namespace parley::cli {
 namespace {
 
-// Returns the line below the status table, for a cluster of three voters and one learner in which
-// `working_voters` voters are healthy.
-std::string note_with_working_voters(std::uint32_t working_voters) {
+// Returns node 1's status of a cluster of three voters and one learner, in which `working_voters` voters are
+// healthy.
+v1::GetStatusResponse status_with_working_voters(std::uint32_t working_voters) {
   v1::GetStatusResponse status;
   status.set_node_id(1);
   for (std::uint32_t id = 1; id <= 4; ++id) {
@@ -21,6 +21,12 @@ std::string note_with_working_voters(std::uint32_t working_voters) {
     node.set_suffrage(id == 4 ? v1::SUFFRAGE_LEARNER : v1::SUFFRAGE_VOTER);
     node.set_healthy(id <= working_voters);
   }
+  return status;
+}
+
+// Returns the line below the status table if only node 1 was queried.
+std::string note_with_working_voters(std::uint32_t working_voters) {
+  const v1::GetStatusResponse status = status_with_working_voters(working_voters);
   return format_status_table(status, {{1, status}}, false).back();
 }
 
@@ -31,6 +37,13 @@ TEST(ClusterStatus, NoteSaysHowManyVotersMayFailOrThatTheMajorityIsLost) {
   EXPECT_THAT(
       note_with_working_voters(1),
       HasSubstr("only nodes 1, 2, 3 can vote, and fewer than a majority of the voters are known to work"));
+}
+
+// The other nodes report a node as healthy for a short time after it has stopped.
+TEST(ClusterStatus, NoteDoesNotCountAVoterThatDidNotRespond) {
+  const v1::GetStatusResponse status = status_with_working_voters(3);
+  EXPECT_THAT(format_status_table(status, {{1, status}, {2, status}}, true).back(),
+              ::testing::HasSubstr("the chat needs every working voter"));
 }
 
 }  // namespace

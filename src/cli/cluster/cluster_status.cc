@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <mutex>
 #include <set>
 #include <thread>
@@ -97,8 +98,10 @@ std::string describe_tolerance(int spare_voters) {
 }
 
 // A cluster with learners may tolerate fewer failures than its number of nodes suggests. Returns a note that
-// says how many voters can fail, or an empty string if all nodes are voters.
-std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
+// says how many voters can fail, or an empty string if all nodes are voters. A voter counts as working if
+// `status` reports it as healthy and `is_unresponsive(id)` is false.
+std::string reduced_tolerance_note(const v1::GetStatusResponse& status,
+                                   const std::function<bool(std::uint32_t)>& is_unresponsive) {
   std::vector<std::uint32_t> learners;
   std::vector<std::uint32_t> voters;
   int reachable_voters = 0;
@@ -107,7 +110,8 @@ std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
       learners.push_back(node.id());
     } else {
       voters.push_back(node.id());
-      reachable_voters += node.healthy() || node.id() == status.node_id() ? 1 : 0;
+      const bool is_healthy = node.healthy() || node.id() == status.node_id();
+      reachable_voters += is_healthy && !is_unresponsive(node.id()) ? 1 : 0;
     }
   }
   if (learners.empty()) {
@@ -206,7 +210,10 @@ std::vector<std::string> format_status_table(const v1::GetStatusResponse& first,
       lines.push_back(unresponsive_node_row(*member, leader));
     }
   }
-  if (std::string note = reduced_tolerance_note(leader != nullptr ? *leader : first); !note.empty()) {
+  // The leader reports a node as healthy for a short time after that node has stopped.
+  const auto is_unresponsive = [&](std::uint32_t id) { return were_all_queried && !statuses.contains(id); };
+  if (std::string note = reduced_tolerance_note(leader != nullptr ? *leader : first, is_unresponsive);
+      !note.empty()) {
     lines.push_back(std::move(note));
   }
   for (const auto& [id, node_status] : statuses) {
