@@ -21,7 +21,8 @@ namespace parley::cli {
 void terminate_by_signal(int signal);
 
 struct InterruptOptions {
-  // If true, a second signal terminates the process at once. If false, every signal only requests a stop.
+  // If true, a second signal terminates the process at once. If false, it only requests a stop, like the
+  // first signal. InterruptHandler::set_terminate_on_signal() takes precedence over this option.
   bool second_signal_terminates = true;
   // Signals are ignored for this long after construction. Such an early signal was probably meant for the
   // program's previous operation. For example, the second of two quick Ctrl-C presses should not interrupt

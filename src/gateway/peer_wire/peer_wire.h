@@ -43,7 +43,8 @@ class PeerWire {
   // which suffices for a Hello. The end that was dialled calls this method after it has accepted the peer's
   // Hello.
   virtual void allow_large_frames() = 0;
-  // Returns false if the connection uses TLS and the other end's certificate does not name the given node id.
+  // Returns whether the other end may act as the given node. With TLS, its certificate must name that node's
+  // id. Without TLS, an open connection allows any id.
   [[nodiscard]] virtual bool certificate_allows(base::NodeId /*node*/) const { return true; }
   // Sends `reason` to the other end and ends the connection soon. The owner receives no further frames, only
   // on_end(). Only the end that was dialled calls this.
