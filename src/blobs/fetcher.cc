@@ -12,7 +12,9 @@ constexpr std::size_t kMaxConcurrentFetches = 4;
 
 base::Error fetch_error(bool have_all_answered) {
   if (have_all_answered) {
-    return base::refused(base::Code::data_loss, "FILE_LOST", "No node has a good copy of this file.");
+    return base::refused(
+        base::Code::data_loss, "FILE_LOST",
+        "The stored copies of this file are missing or damaged. Ask its sender to upload it again.");
   }
   return base::refused(base::Code::unavailable, "FILE_OUT_OF_REACH",
                        "The nodes that have this file cannot be reached. Try again.");

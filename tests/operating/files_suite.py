@@ -256,10 +256,10 @@ class Files(CliTest):
         for node in self.nodes.ids:
             flip_bit(self.blobs(node)[last])
         self.assertRegex(self.parley_despite_elections("cluster", "verify", "--data", "n1", code=1),
-                         f"(?s)1 chunk MISSING.*No node has an intact copy[^\n]*\n  file {full_file} of ann: a.bin\n(?! )")
+                         f"(?s)1 chunk MISSING.*No intact copy[^\n]*\n  file {full_file} of ann: a.bin\n(?! )")
         self.assertRegex(self.parley("cluster", "doctor", "--data", "n1", code=1), r"is missing about 1 file chunk\b")
         self.assertIn("1 of their 3 chunks missing", self.parley("cluster", "backup", "b", "--data", "n1", code=1))
-        self.assertIn("No node has a good copy", self.run_as("bob", "get", full_file, code=1))
+        self.assertIn("missing or damaged", self.run_as("bob", "get", full_file, code=1))
         self.assertEqual(list(self.folder.glob("a.bin*")), [])
         again = self.send(content[-CHUNK_BYTES:])
         self.assertTrue(self.get(full_file)[2] == content, "uploading the same bytes repairs the file")

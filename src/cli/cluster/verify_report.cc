@@ -41,7 +41,7 @@ void add_lost_files(const v1::VerifyFilesResponse& response, std::vector<std::st
   lines.emplace_back(
       std::ranges::any_of(response.nodes(), &v1::NodeFiles::silent)
           ? "These files cannot be opened now. A node that did not respond may have them, so start it again."
-          : "No node has an intact copy of these files. Uploading the same file again repairs it.");
+          : "No intact copy of these files was found. Uploading the same file again repairs it.");
   for (const v1::LostFile& file : response.lost_files()) {
     lines.push_back(fmt::format("  file {} of {}: {}", file.file_id(), base::escape_line(file.owner()),
                                 base::escape_line(file.name())));
@@ -67,10 +67,10 @@ std::vector<std::string> format_verify_table(const v1::VerifyNodesResponse& resp
 std::vector<std::string> format_verify_table(const v1::VerifyFilesResponse& response) {
   std::vector<std::string> lines{"", "node    chunks  files"};
   for (const v1::NodeFiles& node : response.nodes()) {
-    std::string description =
-        node.lacking() == 0 ? "complete"
-                            : fmt::format("{} MISSING, because no other node had a copy or the disk is full",
-                                          base::count_with_noun(node.lacking(), "chunk"));
+    std::string description = node.lacking() == 0
+                                  ? "complete"
+                                  : fmt::format("{} MISSING, because no copy was found or the disk is full",
+                                                base::count_with_noun(node.lacking(), "chunk"));
     description += node.mended() == 0 ? "" : fmt::format("; {} repaired from other nodes", node.mended());
     lines.push_back(fmt::format("{:>4}  {:>8}  {}", node.node_id(),
                                 node.silent() ? "-" : std::to_string(node.chunks()),

@@ -39,8 +39,9 @@ ExitCode report_backup(const CliContext& context, const std::string& file, const
     return context.fail(base::refused(
         base::Code::data_loss, "FILES_LACKING",
         fmt::format("{} ({}) can be restored and contains all messages, but it lacks some uploaded files "
-                    "because no reachable node had them; run `parley cluster verify`, or `parley cluster "
-                    "file-store` if the cluster has a file store, and repeat the backup",
+                    "because they could not be read; run `parley cluster verify`, and `parley cluster "
+                    "file-store` if the cluster has a file store, and repeat the backup. If files are still "
+                    "lacking, `parley cluster export` names them",
                     file, backup::describe(contents))));
   }
   print(context.json()

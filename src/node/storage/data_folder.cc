@@ -324,14 +324,18 @@ void limit_sqlite_wal(wal::FileSystem& files, const std::string& path, chat::Sta
   }
 }
 
+// What the operator can do if the node cannot trust its log.
+constexpr const char* kUnusableLogAdvice =
+    "If the other nodes have a majority, run parleyd once with --set-aside and the node's usual --config or "
+    "--data, and then start the node again. Unless its --join or --cluster already names another node, add "
+    "its --id and --join, so that it does not begin a new chat. If the other nodes have no majority, follow "
+    "\"Recover from a disaster\" in the manual with one of them. If there is no other node, restore a "
+    "backup.";
+
 // Explains why the log in the data folder `path` could not be opened.
 std::string describe_log_error(const std::string& path, const wal::OpenError& error) {
   if (error.damage) {
-    return error.describe() +
-           ". If the other nodes have a majority, run parleyd once with --set-aside and the node's usual "
-           "--config or --data, and then start the node again. Unless its --join or --cluster already names "
-           "another node, add its --id and --join, so that it does not begin a new chat. Without such a "
-           "majority, follow \"Recover from a disaster\" in the manual.";
+    return error.describe() + ". " + kUnusableLogAdvice;
   }
   return error.disk ? describe_folder_error(path, *error.disk) : error.describe();
 }
@@ -398,9 +402,10 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
   open_state(folder, files, path, state_file);
   if (folder.state && folder.state->applied() > folder.recovered.log.last) {
     return std::unexpected(fmt::format(
-        "{} has applied entry {}, but the log ends at entry {}; they do not belong together, so check "
-        "whether one of them is an old copy",
-        folder.state_options.path, folder.state->applied().value(), folder.recovered.log.last.value()));
+        "{} has applied entry {}, but the log ends at entry {}; they do not belong together. If one of "
+        "them was copied from elsewhere, put the original back. Otherwise, this node cannot use its data. {}",
+        folder.state_options.path, folder.state->applied().value(), folder.recovered.log.last.value(),
+        kUnusableLogAdvice));
   }
   read_startup_values(folder);
   return folder;

@@ -53,10 +53,10 @@ std::expected<WrittenBackup, WriteFailure> copy_and_write(const BackupAttempt& a
 std::vector<std::string> warnings_about(const WrittenBackup& written, const Repository& repository) {
   std::vector<std::string> warnings;
   if (const backup::Contents& contents = written.summary.contents; contents.missing_blobs > 0) {
-    warnings.push_back(
-        fmt::format("the backup lacks {} of {}, which could not be read from any node or from a file store; "
-                    "run parley cluster verify",
-                    contents.missing_blobs, base::count_with_noun(contents.blobs, "file chunk")));
+    warnings.push_back(fmt::format(
+        "the backup lacks {} of {}, which could not be read from any node or from a file store; "
+        "run parley cluster verify; if that finds nothing, parley cluster export names the unreadable files",
+        contents.missing_blobs, base::count_with_noun(contents.blobs, "file chunk")));
   }
   if (const auto repaired = written.repaired_objects + (repository.descriptor_damage() ? 1 : 0);
       repaired > 0) {

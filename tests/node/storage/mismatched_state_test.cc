@@ -189,6 +189,7 @@ TEST_F(WrongState, StateAheadOfLogPreventsStartup) {
                                        {base::NodeId(1), {}});
   ASSERT_FALSE(opened.has_value());
   EXPECT_THAT(opened.error(), HasSubstr("do not belong together"));
+  EXPECT_THAT(opened.error(), HasSubstr("--set-aside"));
 }
 
 TEST_F(WrongState, OldCopyCatchesUpFromLog) {

@@ -133,6 +133,8 @@ class FileStoreSuite(FileStoreTest):
         del self.s3.objects[keys[lost]]
         self.assertIn("data_loss", self.refusal("FileService/ReadFile", 1, fileId=damaged))
         self.assertIn(f"file {lost} of ann", self.cluster_command("verify", code=1))
+        self.call("MessageService/SendMessage", requestId=request_id(), recipient="ann", fileIds=[damaged])
+        self.assertRegex(self.cluster_command("export", "exported", code=1), rf"lacks 1 of the uploaded files: .*\b{damaged}\b")
 
     def test_restored_and_recovered_clusters_leave_the_objects_of_the_original_alone(self) -> None:
         self.start_with_files(1)
