@@ -22,9 +22,9 @@ constexpr milliseconds kGracePeriod{3'000};
 // slow.
 constexpr milliseconds kFarBehindAge{6'000};
 constexpr milliseconds kProbeTimeout{1'500};
-// One round of probes tries all servers except the watched one. The pause between two rounds starts at
-// kFirstProbePause, and doubles up to kMaxProbePause. As long as no probed server is writable and up to date,
-// the watch stays at its current node.
+// One round of probes tries all servers except the watched one, or the only server. The pause between two
+// rounds starts at kFirstProbePause, and doubles up to kMaxProbePause. As long as no probed server is
+// writable and up to date, the watch stays at its current node.
 constexpr milliseconds kFirstProbePause{500};
 constexpr milliseconds kMaxProbePause{4'000};
 
@@ -52,15 +52,16 @@ MajorityProbe::MajorityProbe(Client::Impl& client, std::size_t watched_server, g
       probed_server_(std::random_device{}() % server_count_) {}
 MajorityProbe::~MajorityProbe() = default;
 
-void MajorityProbe::on_heartbeat(const v1::Heartbeat& heartbeat, Time now) {
+std::optional<std::size_t> MajorityProbe::on_heartbeat(const v1::Heartbeat& heartbeat, Time now) {
   const bool is_behind = heartbeat.as_of().has_age_ms() && age_of(heartbeat.as_of()) >= kFarBehindAge;
-  if ((heartbeat.writable() && !is_behind) || server_count_ == 1) {
+  if (heartbeat.writable() && !is_behind) {
     is_probing_ = false;
+    has_watched_server_passed_ = false;
     due_ = Time::max();
-    return;
+    return std::nullopt;
   }
   if (is_probing_) {
-    return;
+    return has_watched_server_passed_ ? std::optional(watched_server_) : std::nullopt;
   }
   is_probing_ = true;
   failed_probes_ = 0;
@@ -70,6 +71,7 @@ void MajorityProbe::on_heartbeat(const v1::Heartbeat& heartbeat, Time now) {
   // fresh data. A node that has fresh data but is still not writable has a problem other than a lost
   // majority, and the watch should leave that node too.
   due_ = now + kGracePeriod - std::min(kGracePeriod, age_of(heartbeat.as_of()));
+  return std::nullopt;
 }
 
 void MajorityProbe::send_probe() {
@@ -79,7 +81,7 @@ void MajorityProbe::send_probe() {
   }
   do {
     probed_server_ = (probed_server_ + 1) % server_count_;
-  } while (probed_server_ == watched_server_);
+  } while (probed_server_ == watched_server_ && server_count_ > 1);
   call_ = std::make_unique<Call>(probed_server_);
   call_->context.set_deadline(to_grpc_deadline(std::chrono::steady_clock::now() + kProbeTimeout));
   client_.authorize(call_->context);
@@ -100,13 +102,16 @@ std::optional<std::size_t> MajorityProbe::on_response(Time now) {
   // is writable.
   if (call->status.ok() && node_status.writable() && age_of(node_status.as_of()) < kGracePeriod &&
       node_status.cluster_id() == cluster_id_) {
-    return call->server;
+    // The watched node may simply have recovered, so let its next heartbeat decide.
+    has_watched_server_passed_ = call->server == watched_server_;
+    return has_watched_server_passed_ ? std::nullopt : std::optional(call->server);
   }
   ++failed_probes_;
-  const std::size_t others = server_count_ - 1;
-  const auto doublings = static_cast<int>(std::min<std::size_t>(failed_probes_ / others, 4)) - 1;
-  due_ = failed_probes_ % others == 0 ? now + std::min(kFirstProbePause * (1 << doublings), kMaxProbePause)
-                                      : now;
+  const std::size_t round_size = std::max<std::size_t>(server_count_ - 1, 1);
+  const auto doublings = static_cast<int>(std::min<std::size_t>(failed_probes_ / round_size, 4)) - 1;
+  due_ = failed_probes_ % round_size == 0
+             ? now + std::min(kFirstProbePause * (1 << doublings), kMaxProbePause)
+             : now;
   return std::nullopt;
 }
 

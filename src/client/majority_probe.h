@@ -3,6 +3,10 @@
 // the heartbeats show that the node is not writable or is far behind, MajorityProbe asks the other servers
 // for their status, one at a time, until it finds a server that is writable and up to date.
 //
+// If the client has only one server, MajorityProbe asks that server, because it may be a load balancer. If
+// the response is good but the next heartbeat is still bad, the two came from different nodes, and the watch
+// should open a new stream at the same address.
+//
 // Each stream of a Watch has one probe, which shares the stream's completion queue. Used only on the watch's
 // thread. Internal to src/client.
 #pragma once
@@ -29,8 +33,9 @@ class MajorityProbe {
   MajorityProbe(const MajorityProbe&) = delete;
   MajorityProbe& operator=(const MajorityProbe&) = delete;
 
-  // Starts or stops probing, depending on a heartbeat from the watched node.
-  void on_heartbeat(const v1::Heartbeat& heartbeat, Time now);
+  // Starts or stops probing, depending on a heartbeat from the watched node. Returns the watched server if
+  // the watch should open a new stream there.
+  [[nodiscard]] std::optional<std::size_t> on_heartbeat(const v1::Heartbeat& heartbeat, Time now);
   // Returns when to call send_probe(), or Time::max() if no probe is due.
   [[nodiscard]] Time due() const { return due_; }
   // Requests the next server's status. The response arrives on the queue, with this object as its tag.
@@ -47,6 +52,7 @@ class MajorityProbe {
   const std::size_t server_count_;
   grpc::CompletionQueue& queue_;
   bool is_probing_ = false;
+  bool has_watched_server_passed_ = false;  // A probe has found the watched server writable and up to date.
   std::string cluster_id_;
   Time due_ = Time::max();
   // The index of the server that was probed last. The servers are probed in order, and the watch moves to the

@@ -60,9 +60,9 @@ class Stream {
       return false;
     }
     if (response.has_heartbeat()) {
-      probe_.on_heartbeat(response.heartbeat(), steady_clock::now());
+      better_server_ = probe_.on_heartbeat(response.heartbeat(), steady_clock::now());
     }
-    return true;
+    return !better_server_;
   }
   // Returns the server to move to, if the stream ended because the MajorityProbe found a better server.
   [[nodiscard]] std::optional<std::size_t> better_server() const { return better_server_; }

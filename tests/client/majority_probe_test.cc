@@ -32,7 +32,7 @@ class ProbeHarness {
     if (age_ms) {
       heartbeat.mutable_as_of()->set_age_ms(*age_ms);
     }
-    probe_.on_heartbeat(heartbeat, now);
+    EXPECT_EQ(probe_.on_heartbeat(heartbeat, now), std::nullopt);
     return probe_.due();
   }
 
@@ -74,11 +74,11 @@ TEST(MajorityProbe, AllowsTimeForElectionBeforeProbing) {
   EXPECT_EQ(ProbeHarness(3).due_after_heartbeat(false, std::nullopt, now), now);
 }
 
-TEST(MajorityProbe, NeverProbesWithSingleServer) {
+TEST(MajorityProbe, ProbesASingleServerBecauseItMayBeALoadBalancer) {
   ProbeHarness probe(1);
   const auto now = std::chrono::steady_clock::now();
-  EXPECT_EQ(probe.due_after_heartbeat(true, 7'000, now), Time::max());
-  EXPECT_EQ(probe.due_after_heartbeat(false, 7'000, now), Time::max());
+  EXPECT_EQ(probe.due_after_heartbeat(true, 1'000, now), Time::max());
+  EXPECT_EQ(probe.due_after_heartbeat(false, 7'000, now), now);
 }
 
 }  // namespace

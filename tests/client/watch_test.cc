@@ -380,6 +380,33 @@ TEST(Watch, StaysAndKeepsProbingWhileNoNodeHasMajority) {
   expect_stays_until_recovery(other, cut_off_heartbeat, [&other] { other.set_writable(); });
 }
 
+// The only server acts as a load balancer that has stopped sending new calls to the stream's node.
+TEST(Watch, ReopensTheStreamIfItsOnlyServerIsWritableButTheStreamsNodeIsCutOff) {
+  FakeStatusMethod healthy(true);
+  FakeWatchMethod balancer({[&healthy](const v1::WatchRequest&, Writer& writer) {
+                              writer.Write(cut_off_heartbeat(10));
+                              EXPECT_TRUE(testing::wait_until([&] { return healthy.request_count() > 0; }));
+                              // Writing fails once the watch has cancelled the stream.
+                              EXPECT_TRUE(
+                                  testing::wait_until([&] { return !writer.Write(cut_off_heartbeat(10)); }));
+                              return grpc::Status::OK;
+                            },
+                            [](const v1::WatchRequest&, Writer& writer) {
+                              writer.Write(heartbeat(10));
+                              writer.Write(message(11));
+                              return grpc::Status::OK;
+                            }});
+  Script script = balancer.script();
+  healthy.add_to(script);
+  const ScriptedServer server(script);
+  Client client = make_client({server.address()});
+  Recorder recorder;
+  const Watch watch(client, long_silence_limit(), recorder);
+  EXPECT_THAT(recorder.wait_for("event 11"),
+              ElementsAre("connected 10", "cut off", "connected 10", "event 11"));
+  EXPECT_EQ(balancer.requests()[1].after_position(), 10U);
+}
+
 TEST(Watch, LeavesWritableNodeThatIsFarBehind) {
   FakeWatchMethod origin({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(10));

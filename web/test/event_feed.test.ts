@@ -248,6 +248,32 @@ test('the stream moves from a minority node to a writable one without a gap or a
   expect(kinds).toEqual(['live']); // The interruption was too brief to be reported.
 });
 
+test('behind a load balancer, the stream leaves a minority node although all other calls succeed', async () => {
+  const [minority, unreachable, majority] = [cluster.node(0), cluster.node(1), cluster.node(2)];
+  unreachable.state = 'down';
+  // The browser can reach only the load balancer's address. The load balancer sends new requests to the first
+  // node while that node is writable, and to the third node after that.
+  const balancer = minority.origin;
+  const backend = () => cluster.transport((minority.writable ? minority : majority).origin);
+  browser = new FakeBrowser(
+    (origin) =>
+      origin === balancer
+        ? { unary: (...call) => backend().unary(...call), stream: (...call) => backend().stream(...call) }
+        : cluster.transport(unreachable.origin),
+    balancer,
+  );
+  const tab = openTab();
+  await tab.signIn('alice');
+  const timeline = await tab.open('bob');
+  await until(() => cluster.streams.get(minority.origin) === 1);
+  cluster.change(() => {
+    minority.writable = false;
+  });
+  cluster.sendFrom('bob', 'alice', 'on the other side');
+  await until(() => bodies(timeline).join() === 'on the other side');
+  expect(cluster.streams.get(majority.origin)).toBe(1);
+});
+
 test('while no node has a majority, the stream stays open and the nodes are polled', async () => {
   const tab = openTab();
   await tab.signIn('alice');

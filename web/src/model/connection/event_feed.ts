@@ -57,6 +57,8 @@ export class EventFeed implements WatchHandler {
   readonly #lifetime = new AbortController();
   readonly #stopWatching: (() => void)[] = [];
   #probe: AbortController | undefined;
+  // Whether, since the stream's last heartbeat, a probe of the stream's own address has reported `writable`.
+  #hasProbedWritable = false;
   readonly #hasStart = signal(false);
   #failoverTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #writable = signal(true);
@@ -182,6 +184,7 @@ export class EventFeed implements WatchHandler {
   onConnected(node: string): void {
     this.#node = node;
     this.#connected_ms = Date.now();
+    this.#hasProbedWritable = false;
   }
 
   onResponse(response: WatchResponse, after: bigint): void {
@@ -189,6 +192,10 @@ export class EventFeed implements WatchHandler {
       const { writable } = response.event.value;
       if (writable) this.#markLive();
       else this.#markReadOnly();
+      // If the heartbeat contradicts a probe of the same address, that address is a load balancer, and the
+      // stream's node is cut off while another node is not. Reopen the stream, so that it can reach that node.
+      if (!writable && this.#hasProbedWritable) this.#watch?.switchNode();
+      this.#hasProbedWritable = false;
       // Send the connection state to the other tabs even if it is unchanged. A tab whose calls have failed
       // may have set its own connection state to 'reconnecting', and this message corrects that.
       this.#tabs.post({ kind: 'connection', connection: this.#state.peek() });
@@ -297,6 +304,7 @@ export class EventFeed implements WatchHandler {
       return;
     }
     if (now.kind === 'read_only' && node === this.#node) {
+      this.#hasProbedWritable = true;
       this.#markLive();
       return;
     }
