@@ -38,6 +38,19 @@ async function saveRecoveryCodes(page: Page): Promise<string[]> {
   return codes;
 }
 
+// Tries each way to dismiss a dialog. Escape is pressed repeatedly, because browsers let a page cancel the closing of a
+// dialog only once in a row.
+async function expectCodesStayOpen(page: Page): Promise<void> {
+  await expect(codeList(page)).toHaveCount(10);
+  const dialog = page.getByRole('dialog').last();
+  await page.mouse.click(1, 1);
+  for (let count = 0; count < 3; ++count) await page.keyboard.press('Escape');
+  await expect(dialog.getByRole('alert')).toContainText('Save your codes first');
+  await press(dialog, 'Close');
+  await dialog.evaluate((element: HTMLDialogElement) => element.close()); // As a repeated Back gesture does.
+  await expect(codeList(page).first()).toBeVisible();
+}
+
 test('codes from an authenticator app and recovery codes work once across all nodes', async ({
   open,
   person,
@@ -54,6 +67,7 @@ test('codes from an authenticator app and recovery codes work once across all no
   await verify(page, totpCode(secret, 3_600));
   await expect(page.getByRole('alert')).toContainText('code');
   await verify(page, totpCode(secret));
+  await expectCodesStayOpen(page);
   await expectAccessible(codeList(page).first());
   const download = page.waitForEvent('download');
   await page.getByRole('link', { name: 'Download' }).click();
@@ -113,6 +127,7 @@ test('a passkey is added, used and removed', async ({ open, person }) => {
 
   await press(await chat.openSettings(), 'Replace…');
   await press(page, 'Replace');
+  await expectCodesStayOpen(page);
   expect(await saveRecoveryCodes(page)).not.toContain(codes[0]);
   await expectAccessible(settings.getByText('Work laptop'));
   await press(settings, 'Remove…');

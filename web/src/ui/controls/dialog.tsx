@@ -1,7 +1,7 @@
 // A modal dialog built on the native <dialog> element, which traps the focus and makes the rest of the page
 // inert. The focus is restored when the dialog closes.
-import type { ComponentChildren } from 'preact';
-import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { createContext, type ComponentChildren } from 'preact';
+import { useContext, useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { CloseIcon } from './icons';
 
 export interface DialogProps {
@@ -24,6 +24,41 @@ function placeNear(dialog: HTMLElement, button: DOMRect): void {
   style.setProperty('--left', `${Math.min(button.left, innerWidth - offsetWidth - kEdge_px)}px`);
 }
 
+// Returns the focused element, followed by its focusable ancestors from the innermost to the outermost.
+function focusedAndAncestors(): HTMLElement[] {
+  const elements: HTMLElement[] = [];
+  let element = document.activeElement;
+  while (element instanceof HTMLElement) {
+    elements.push(element);
+    element = element.parentElement?.closest('[tabindex], dialog') ?? null;
+  }
+  return elements;
+}
+
+// Holds the function that the surrounding dialog calls instead of closing, if there is such a function.
+const InsteadOfClosing = createContext<{ current: (() => void) | undefined } | undefined>(undefined);
+
+// Keeps the surrounding dialog open while the calling component is shown. Escape and the Close button call `warn`
+// instead of closing the dialog. Does nothing outside a dialog.
+export function useKeepDialogOpen(warn: () => void): void {
+  const insteadOfClosing = useContext(InsteadOfClosing);
+  useLayoutEffect(() => {
+    if (!insteadOfClosing) return undefined;
+    // Browsers let a page cancel the dialog's `cancel` event only once in a row, so cancel the key press itself.
+    const onKeyDown = (event: KeyboardEvent): void => {
+      if (event.key !== 'Escape') return;
+      event.preventDefault();
+      warn();
+    };
+    insteadOfClosing.current = warn;
+    document.addEventListener('keydown', onKeyDown);
+    return () => {
+      insteadOfClosing.current = undefined;
+      document.removeEventListener('keydown', onKeyDown);
+    };
+  }, [insteadOfClosing, warn]);
+}
+
 export function Dialog({
   title,
   class: name,
@@ -39,16 +74,19 @@ export function Dialog({
   // also went down on the backdrop. Otherwise, dragging a text selection onto the backdrop would close the
   // dialog.
   const pressed = useRef<EventTarget | null>(null);
+  const insteadOfClosing = useRef<() => void>();
+  const requestClose = (): void => (insteadOfClosing.current ?? close)();
   useLayoutEffect(() => {
-    const before = document.activeElement;
+    const [before, ...ancestors] = focusedAndAncestors();
     const dialog = element.current;
     dialog?.showModal();
     if (dialog && near) placeNear(dialog, near);
     dialog?.querySelector<HTMLElement>('[data-first-focus]')?.focus();
     return () => {
       dialog?.close();
-      // The previously focused element may have been removed meanwhile.
-      if (before instanceof HTMLElement && before.isConnected) before.focus();
+      // The previously focused element may have been removed meanwhile, for example together with a deleted message.
+      if (before?.isConnected) before.focus();
+      else ancestors.find(({ isConnected }) => isConnected)?.focus({ preventScroll: true });
     };
   }, []);
   return (
@@ -58,25 +96,29 @@ export function Dialog({
       {...(bare ? { 'aria-label': title } : { 'aria-labelledby': titleId })}
       onCancel={(event) => {
         event.preventDefault();
-        close();
+        requestClose();
+      }}
+      // A repeated Back gesture on Android closes a dialog although the `cancel` event was canceled.
+      onClose={() => {
+        if (insteadOfClosing.current) element.current?.showModal();
       }}
       onPointerDown={(event) => {
         pressed.current = event.target;
       }}
       onClick={(event) => {
         if (!ignoresBackdrop && event.target === element.current && pressed.current === element.current)
-          close();
+          requestClose();
       }}
     >
       {!bare && (
         <div class="dialog-head">
           <h2 id={titleId}>{title}</h2>
-          <button type="button" class="icon-button" aria-label="Close" onClick={close}>
+          <button type="button" class="icon-button" aria-label="Close" onClick={requestClose}>
             <CloseIcon />
           </button>
         </div>
       )}
-      {children}
+      <InsteadOfClosing.Provider value={insteadOfClosing}>{children}</InsteadOfClosing.Provider>
     </dialog>
   );
 }

@@ -1,7 +1,8 @@
 // Shows new recovery codes, which the cluster returns only once.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { copyText } from '../controls/clipboard';
-import { SmallButton } from '../controls/form_controls';
+import { useKeepDialogOpen } from '../controls/dialog';
+import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { appUrl } from '../state/routes';
 
 export function RecoveryCodes({
@@ -12,6 +13,12 @@ export function RecoveryCodes({
   readonly done: () => void;
 }) {
   const [status, setStatus] = useState('');
+  const [warning, setWarning] = useState<string>();
+  useKeepDialogOpen(() =>
+    setWarning(
+      "Save your codes first, because they can't be shown again. Then choose “I've saved my codes”.",
+    ),
+  );
   const download = useRef<HTMLAnchorElement>(null);
   useEffect(() => download.current?.focus(), []);
   const lines = codes.join('\n');
@@ -20,6 +27,7 @@ export function RecoveryCodes({
     setStatus((await copyText(lines)) ? 'Copied.' : 'Select the codes and copy them.');
   return (
     <div class="stack">
+      <ErrorNotice text={warning} />
       <p>
         <strong>Save your recovery codes.</strong> If you lose your phone or passkey, each code lets you log
         in once. They won't be shown again.
