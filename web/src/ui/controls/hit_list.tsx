@@ -9,10 +9,10 @@ interface HitListProps<T> {
   readonly deps: readonly unknown[];
   readonly emptyText: string;
   readonly row: (hit: T) => ComponentChildren;
-  readonly footer?: (hits: readonly T[]) => ComponentChildren;
+  readonly onShown?: (hits: readonly T[]) => void; // See PagedList.
 }
 
-export function HitList<T>({ row, footer, ...list }: HitListProps<T>) {
+export function HitList<T>({ row, onShown, ...list }: HitListProps<T>) {
   // The generation is a key and not one of `deps`, because PagedList keeps showing its old items during a reload.
   return (
     <PagedList
@@ -20,7 +20,7 @@ export function HitList<T>({ row, footer, ...list }: HitListProps<T>) {
       {...list}
       isShown={(hit) => hit.value !== undefined}
       row={(hit) => hit.value && row(hit.value)}
-      footer={(hits) => footer?.(hits.flatMap((hit) => hit.value ?? []))}
+      onShown={(hits) => onShown?.(hits.flatMap((hit) => hit.value ?? []))}
     />
   );
 }

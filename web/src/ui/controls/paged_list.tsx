@@ -11,9 +11,19 @@ interface PagedListProps<T> {
   readonly isShown?: (item: T) => boolean; // By default, every loaded item is shown.
   readonly row: (item: T) => ComponentChildren;
   readonly footer?: (items: readonly T[]) => ComponentChildren;
+  // Receives the shown items after each render, once the first load has ended. Must not render the list again.
+  readonly onShown?: (items: readonly T[]) => void;
 }
 
-export function PagedList<T>({ loadPage, deps, emptyText, isShown, row, footer }: PagedListProps<T>) {
+export function PagedList<T>({
+  loadPage,
+  deps,
+  emptyText,
+  isShown,
+  row,
+  footer,
+  onShown,
+}: PagedListProps<T>) {
   const [list, setList] = useState<ListPage<T> & { readonly problem?: string }>();
   const loads = useRef(0);
   const load = (before: ListPage<T>): void => {
@@ -32,8 +42,11 @@ export function PagedList<T>({ loadPage, deps, emptyText, isShown, row, footer }
     setList((old) => old && { items: old.items });
     load({ items: [] });
   }, deps);
+  const items = list?.items.filter((item) => isShown?.(item) ?? true) ?? [];
+  useLayoutEffect(() => {
+    if (list) onShown?.(items);
+  });
   if (list === undefined) return <p>Loading…</p>;
-  const items = isShown ? list.items.filter(isShown) : list.items;
   const more = list.problem !== undefined ? 'Try again' : list.next ? 'Show more' : undefined;
   return (
     <>

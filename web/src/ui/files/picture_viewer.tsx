@@ -84,14 +84,13 @@ function useViewerControls(pictures: readonly ShownFile[], first: ShownFile, clo
   return { at, go, zoom, setZoom, stageProps: { ref: stage, onPointerDown, onPointerUp } };
 }
 
-interface PictureViewerProps {
+export interface PictureViewerProps {
   readonly first: ShownFile;
   readonly candidates: readonly ShownFile[];
-  readonly onShown?: (file: ShownFile) => void;
   readonly close: () => void;
 }
 
-export function PictureViewer({ first, candidates, onShown, close }: PictureViewerProps) {
+export function PictureViewer({ first, candidates, close }: PictureViewerProps) {
   const { files } = useTeam();
   // The viewer shows the pictures that existed when it was opened, except those that have been deleted since.
   const [initial] = useState(() =>
@@ -102,8 +101,7 @@ export function PictureViewer({ first, candidates, onShown, close }: PictureView
   const { at, go, zoom, setZoom, stageProps } = useViewerControls(pictures, first, close);
   const file = pictures[at];
   useLayoutEffect(() => {
-    if (file) onShown?.(file);
-    else close();
+    if (!file) close();
   }, [file]);
   if (!file) return null;
   // Returns the button for the previous or next picture. At the first or last picture it uses aria-disabled,

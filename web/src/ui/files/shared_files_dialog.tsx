@@ -1,4 +1,5 @@
 // The dialog that lists all files of a conversation, newest first.
+import { useSignal, type ReadonlySignal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import { showsInline } from '../../model/common/file_types';
 import type { ShownFile } from '../../model/contract/files';
@@ -11,12 +12,21 @@ import { useView } from '../state/view_state';
 import { dateTimeLabel } from '../text/time_format';
 import { Thumbnail } from './attachments';
 import { FileCard } from './file_card';
-import { PictureViewer } from './picture_viewer';
+import { PictureViewer, type PictureViewerProps } from './picture_viewer';
+
+// Reads `listed` in a component of its own, so that a change renders only the viewer again, and not the list.
+function ListedPictures({
+  listed,
+  ...viewer
+}: Omit<PictureViewerProps, 'candidates'> & { readonly listed: ReadonlySignal<readonly ShownFile[]> }) {
+  return <PictureViewer {...viewer} candidates={listed.value} />;
+}
 
 export function SharedFiles({ conversationId }: { readonly conversationId: bigint }) {
   const { dialog, jumpTarget } = useView();
   const { files } = useTeam();
-  // The viewer's current picture. A reload of the list creates a new viewer, which then continues at this picture.
+  // The files that the list showed last. They stay here while the list reloads, so that the viewer can stay open.
+  const listed = useSignal<readonly ShownFile[]>([]);
   const [viewed, setViewed] = useState<ShownFile>();
   const close = (): void => {
     dialog.value = null;
@@ -47,17 +57,11 @@ export function SharedFiles({ conversationId }: { readonly conversationId: bigin
               </FileCard>
             </li>
           )}
-          footer={(items) =>
-            viewed && (
-              <PictureViewer
-                first={viewed}
-                candidates={items}
-                onShown={setViewed}
-                close={() => setViewed(undefined)}
-              />
-            )
-          }
+          onShown={(shown) => {
+            listed.value = shown;
+          }}
         />
+        {viewed && <ListedPictures first={viewed} listed={listed} close={() => setViewed(undefined)} />}
       </div>
     </Dialog>
   );
