@@ -133,6 +133,9 @@ export class ScriptedTimeline implements Timeline {
     this.hasOlder.value = window.length > kMaxShownMessages || this.hasOlder.value;
     this.loading.value = null;
   }
+  refresh(): Promise<void> {
+    return Promise.resolve();
+  }
   jumpToNewest(): Promise<void> {
     this.messages.value = this.all.slice(-50);
     this.hasNewer.value = false;

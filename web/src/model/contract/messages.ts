@@ -165,6 +165,8 @@ export interface Timeline {
   // Returns the current state of a message that `messages` has contained, even if the message has since moved out of
   // the shown range. Returns undefined if the message is no longer loaded, which normally means that it was deleted.
   latestCopy(message: ShownMessage): ShownMessage | undefined;
+  // Loads the messages again. A preview needs this, because the cluster sends a room's events only to its members.
+  refresh(): Promise<void>;
   loadOlder(): Promise<void>;
   loadNewer(): Promise<void>;
   jumpToNewest(): Promise<void>;

@@ -224,10 +224,6 @@ export class ConversationTimeline implements Timeline {
 
   // ---- Called by the account's model ----
 
-  refresh(): Promise<void> {
-    return this.#loader.refresh();
-  }
-
   // Reloads the state that a timeline has besides its messages. Only a thread has such state.
   restart?(position: bigint): void;
 
@@ -252,6 +248,10 @@ export class ConversationTimeline implements Timeline {
     if (id === undefined) return this.messages.value.find((message) => message.key === key);
     const message = this.#loaded.shown.value.find(id) ?? this.#loaded.mainWindow.value.find(id);
     return message && this.shown.ofMessage(message);
+  }
+
+  refresh(): Promise<void> {
+    return this.#loader.refresh();
   }
 
   loadOlder(): Promise<void> {

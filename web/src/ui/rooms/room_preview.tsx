@@ -1,6 +1,6 @@
 // Shown instead of the conversation if the user is not a member of the room: an open room's messages with a
 // button to join it, or the reason why the room cannot be shown.
-import { useEffect, useMemo, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Room } from '../../model/contract/team';
 import { Avatar, Name } from '../controls/avatar';
 import { ErrorNotice, SmallButton } from '../controls/form_controls';
@@ -31,6 +31,10 @@ function Messages({ room }: { readonly room: Room }) {
     [app, room.id, at],
   );
   useEffect(() => () => timeline.close(), [timeline]);
+  // `room` is a new object whenever RoomPreview has loaded the room again.
+  useLayoutEffect(() => {
+    if (timeline.loading.peek() !== 'first') void timeline.refresh();
+  }, [room]);
   return <PreviewList key={String(at)} timeline={timeline} room={room} />;
 }
 
@@ -75,13 +79,34 @@ function Preview({ room }: { readonly room: Room }) {
   );
 }
 
+// Returns a number that increases whenever the user returns to this tab from another tab, window or app.
+function useReturnCount(): number {
+  const [count, setCount] = useState(0);
+  useEffect(() => {
+    const onReturn = (): void => {
+      if (document.visibilityState === 'visible') setCount((before) => before + 1);
+    };
+    addEventListener('focus', onReturn);
+    document.addEventListener('visibilitychange', onReturn);
+    return () => {
+      removeEventListener('focus', onReturn);
+      document.removeEventListener('visibilitychange', onReturn);
+    };
+  }, []);
+  return count;
+}
+
 export function RoomPreview({ peer }: { readonly peer: Peer }) {
   const view = useView();
   const { rooms } = useTeam();
   const isLoaded = rooms.isLoaded.value;
+  const returnCount = useReturnCount();
+  // The cluster sends a room's events only to its members, so a preview does not learn of edits and deletions. It is
+  // therefore loaded again when the user returns to the tab, or opens the same room again, which increments
+  // `composerFocus`.
   const found = useQuery(
     () => (isLoaded ? rooms.find(peer.name.slice(1), peer.conversationId) : undefined),
-    [isLoaded, view.app.connection.value.kind],
+    [isLoaded, view.app.connection.value.kind, returnCount, view.composerFocus.value],
   );
   useEffect(() => {
     if (found?.ok) view.setConversationId(found.value.id, `#${found.value.name}`);
