@@ -1,4 +1,4 @@
-// Tests that a dialog stops showing a message's text and files if the message is deleted while the dialog is open.
+// Tests that an open dialog or room preview stops showing a message's text and files after the message is deleted.
 import type { Page } from '@playwright/test';
 
 import { FileService, MessageService } from '../src/gen/parley/v1/api_pb';
@@ -63,6 +63,7 @@ for (const [kind, remove] of Object.entries(deletions)) {
     await expect(dialog(bens.page, 'Edit history')).toContainText('The secret plan');
     await remove(scene, id);
     await expect(dialog(bens.page, 'Edit history')).toBeHidden();
+    await expect(kind === 'deleted for everyone' ? bens.messages.last() : bens.log()).toBeFocused();
   });
 
   test(`"Pictures and files" and its viewer drop the file of a message that is ${kind}`, async ({
@@ -77,6 +78,7 @@ for (const [kind, remove] of Object.entries(deletions)) {
     await remove(scene, messageId);
     await expect(list).toContainText('No files yet.');
     await expect(dialog(bens.page, 'Pictures')).toBeHidden();
+    await expect(list).toBeFocused();
   });
 }
 
@@ -111,4 +113,63 @@ test("a conversation's viewer skips a deleted picture, and closes when the shown
   await expect(viewer).toContainText('third.png, 1 of 1');
   await ann.retract(third.messageId);
   await expect(viewer).toBeHidden();
+  await expect(bens.messages.last()).toBeFocused();
+});
+
+test('the viewer of "Pictures and files" stays open while the list reloads', async ({ scene }) => {
+  const { admin, ann, ben, bens } = scene;
+  const { page } = bens;
+  await sendPicture(scene, ann, ben, 'first.png');
+  const second = await sendPicture(scene, ann, ben, 'second.png');
+  const third = await sendPicture(scene, ann, ben, 'third.png');
+  await ann.retract(second.messageId);
+  const roomId = await ann.makeRoom(ann.name, [ben]);
+  await press(page, 'Pictures and files');
+  const list = dialog(page, 'Pictures and files');
+  const viewer = dialog(page, 'Pictures');
+  await press(list, 'View third.png');
+  await press(viewer, 'Actual size');
+  // The deletion of a room reloads the list. Delay the list's request, so that the test can see the reload.
+  let release = (): void => undefined;
+  const released = new Promise<void>((resolve) => (release = resolve));
+  await page.route(/ListFiles$/, (route) => released.then(() => route.continue()));
+  await admin.client(AdminService).deleteRoom({ roomId });
+  await expect(list).toContainText('Loading…');
+  await expect(viewer).toContainText('third.png, 1 of 2');
+  release();
+  await expect(list.getByRole('listitem')).toHaveCount(2);
+  await expect(viewer.getByRole('button', { name: 'Actual size' })).toHaveAttribute('aria-pressed', 'true');
+  await ann.retract(third.messageId);
+  await expect(viewer).toBeHidden();
+});
+
+test("a room's preview drops deleted messages when the user returns to it", async ({ scene }) => {
+  const { admin, ann, bens } = scene;
+  const { page } = bens;
+  const roomId = await ann.makeRoom(ann.name, [admin]);
+  const openPreview = async (): Promise<void> => {
+    await page.getByRole('button', { name: /^Browse/ }).click();
+    await press(page, `Preview ${ann.name}`);
+  };
+  // The headless browser never loses the focus, so the test sends the event itself.
+  const focusWindow = () => page.evaluate(() => void dispatchEvent(new Event('focus')));
+  const returns: Record<string, () => Promise<void>> = {
+    'from another conversation': () => bens.open(ann.name).then(openPreview),
+    'from another window': focusWindow,
+    'from the list of rooms': openPreview,
+  };
+  const ids = new Map<string, bigint>();
+  for (const way of Object.keys(returns)) ids.set(way, await ann.post(roomId, way));
+  await openPreview();
+  for (const [way, comeBack] of Object.entries(returns))
+    await test.step(way, async () => {
+      await expect(bens.message(way)).toBeVisible();
+      await ann.retract(ids.get(way)!);
+      await comeBack();
+      await expect(bens.log()).toContainText('(message deleted)');
+      await expect(bens.message(way)).toBeHidden();
+    });
+  await admin.client(AdminService).deleteRoom({ roomId });
+  await focusWindow();
+  await expect(page.getByText("The room doesn't exist")).toBeVisible();
 });
