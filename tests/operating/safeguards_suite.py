@@ -105,9 +105,18 @@ class Safeguards(ProgramTest):
         cluster.kill_node(3)
         for ports in (cluster.client, cluster.peer, cluster.http):
             ports[4] = ports[3]
+        # A part of this name exceeds 63 characters, so its lookup fails without asking a name server.
+        unresolvable = "a" * 64 + ".invalid:8080"
+        cluster.flags[4] = ["--advertise-http", f"http://{unresolvable}"]
         cluster.start_node(4)
+
+        def doctor() -> str:
+            return self.shell("parley cluster doctor --data n1 || true")
+
         finding = f"node 3 does not respond at --peer 127.0.0.1:{cluster.peer[3]}, which node 4 now uses"
-        wait_until(lambda: finding in self.shell("parley cluster doctor --data n1 || true"), "the doctor reports node 3")
+        wait_until(lambda: finding in doctor(), "the doctor reports node 3")
+        wait_until(lambda: "parley cluster remove 3" in doctor(), "the doctor advises removing node 3")
+        wait_until(lambda: f"--http {unresolvable} (the host name cannot be resolved)" in doctor(), "the doctor names the cause")
 
     def test_reset_deletes_data_only_if_a_running_cluster_has_a_copy(self) -> None:
         cluster, token = self.start_cluster_with_message(3)

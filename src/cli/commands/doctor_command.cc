@@ -14,6 +14,7 @@
 
 #include "base/hex.h"
 #include "base/limits.h"
+#include "base/net/host_resolver.h"
 #include "base/net/web_address.h"
 #include "base/os/read_file.h"
 #include "base/text/terminal_escaping.h"
@@ -54,6 +55,18 @@ const v1::Node* find_new_owner_of_address(const v1::Node& node, const v1::GetSta
     return is_running(other) && other.peer_addr() == node.peer_addr();
   });
   return is_running(node) || node.peer_addr().empty() || found == status.nodes().end() ? nullptr : &*found;
+}
+
+// Describes an address at which a node did not respond. Port 0 stands for an address that is not known yet.
+std::string describe_closed_address(const base::Address& address, tls::BlockingConnection::Time deadline) {
+  if (address.port == 0) {
+    return "(not known yet)";
+  }
+  // A lookup that has not finished by the deadline proves nothing about the name.
+  const auto resolved = base::HostResolver().resolve(address.host, deadline);
+  const bool is_unknown_name =
+      !resolved && resolved.error() == base::HostResolver::ResolveError::no_such_host;
+  return base::to_string(address) + (is_unknown_name ? " (the host name cannot be resolved)" : "");
 }
 
 NodeObservation examine_node(const v1::Node& node, const v1::GetStatusResponse& status,
@@ -98,8 +111,7 @@ NodeObservation examine_node(const v1::Node& node, const v1::GetStatusResponse& 
                                           {"--peer", peers, is_peer_port_open.get()},
                                           {"--http", web_app, is_web_port_open.get()}}) {
     if (!is_open) {
-      observation.closed_ports.push_back(
-          fmt::format("{} {}", flag, at.port != 0 ? base::to_string(at) : "(not known yet)"));
+      observation.closed_ports.push_back(fmt::format("{} {}", flag, describe_closed_address(at, deadline)));
     }
   }
   return observation;
@@ -184,7 +196,11 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
   }
   const auto deadline = std::chrono::steady_clock::now() + context.timeout() / 2;
   std::vector<std::future<NodeObservation>> examinations;
+  std::set<std::uint32_t> displaced_ids;
   for (const v1::Node& node : status->nodes()) {
+    if (find_new_owner_of_address(node, *status) != nullptr) {
+      displaced_ids.insert(node.id());
+    }
     examinations.push_back(std::async(std::launch::async, examine_node, node, std::cref(*status), deadline));
   }
   const std::vector<Finding> task_findings = fetch_task_findings(context, *admin);
@@ -194,7 +210,8 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
   }
   const bool is_ca_rotating =
       std::ranges::count(task_findings, health::kRotationSubject, &Finding::subject) > 0;
-  std::vector<Finding> findings = health::diagnose(nodes, status->writable(), {}, is_ca_rotating);
+  std::vector<Finding> findings =
+      health::diagnose(nodes, status->writable(), {}, is_ca_rotating, displaced_ids);
   if (const auto found = status->writable() ? has_admin(*admin, context.timeout() / 2) : std::nullopt) {
     findings.push_back(health::diagnose_admins(*found));
   }
