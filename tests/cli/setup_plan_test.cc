@@ -9,10 +9,12 @@
 #include "cli/setup/backup_key_check.h"
 #include "cli/setup/chat_address.h"
 #include "cli/setup/plan.h"
+#include "cli/setup/summary.h"
 
 namespace parley::cli::setup {
 namespace {
 
+using ::testing::AllOf;
 using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::Field;
@@ -239,7 +241,9 @@ TEST_F(SetupPlan, EncryptingABucketLaterNeedsANewLocation) {
   request_.settings["backup-to"] = "s3://b/p";
   carry_out();
   request_.new_backup_key = "a key of enough length";
-  EXPECT_THAT(backup_key_verdict(), ::testing::MatchesRegex("refused: .*--backup-to"));
+  EXPECT_THAT(backup_key_verdict(),
+              ::testing::MatchesRegex("refused: encryption needs a location without earlier "
+                                      "backups.*--backup-to with a new prefix.*--backup-key-file FILE"));
   request_.settings["backup-to"] = "s3://b/encrypted";
   EXPECT_EQ(backup_key_verdict(), "");
   EXPECT_TRUE(plan().creates_backup_key);
@@ -249,7 +253,7 @@ TEST_F(SetupPlan, EncryptingABucketLaterNeedsANewLocation) {
 TEST_F(SetupPlan, EncryptingAFolderLaterIsRefusedEvenIfNoBackupsAreVisible) {
   carry_out();
   request_.new_backup_key = "a key of enough length";
-  EXPECT_THAT(backup_key_verdict(), ::testing::MatchesRegex("refused: .*--backup-to"));
+  EXPECT_THAT(backup_key_verdict(), ::testing::MatchesRegex("refused: .*--backup-to with a new folder.*"));
 }
 
 TEST_F(SetupPlan, RestoreWithAnotherKeyWarnsIfTheBucketStays) {
@@ -326,7 +330,43 @@ TEST_F(SetupPlan, NeverStartsASecondChatOnAMachineThatLostItsData) {
   EXPECT_THAT(refusal_message(), HasSubstr("disk is mounted"));
   machine_.recorded_members = 3;
   EXPECT_THAT(refusal_message(), HasSubstr("parley cluster invite"));
-  EXPECT_THAT(refusal_message(), HasSubstr("To let its node rejoin, run `parleyd --config"));
+  EXPECT_THAT(refusal_message(), HasSubstr("run `parleyd --config"));
+}
+
+TEST_F(SetupPlan, MemberThatLostItsDataIsAdvisedToRejoinWithItsOwnId) {
+  machine_.recorded_members = 3;
+  EXPECT_THAT(refusal_message(), HasSubstr("`parley cluster invite --id ID`"));
+  machine_.settings["advertise-http"] = "https://chat.example.org";
+  EXPECT_THAT(refusal_message(), HasSubstr("`parley cluster invite --id 1`"));
+  machine_.settings["id"] = "2";
+  EXPECT_THAT(refusal_message(), HasSubstr("To let its node rejoin, run `parley cluster invite --id 2`"));
+}
+
+TEST_F(SetupPlan, RefusalSaysWhetherStartingOverBeginsAnEmptyChat) {
+  machine_.has_data = machine_.was_removed = true;
+  EXPECT_THAT(refusal_message(), AllOf(HasSubstr("leaves its cluster"), HasSubstr("a new, empty chat")));
+  request_.restore = {.location = "/chat.backup"};
+  EXPECT_THAT(refusal_message(), AllOf(HasSubstr("--start-over"), Not(HasSubstr("empty chat"))));
+  ask_to_join();
+  EXPECT_THAT(refusal_message(), AllOf(HasSubstr("--start-over"), Not(HasSubstr("empty chat"))));
+}
+
+TEST_F(SetupPlan, WarnsIfTheFileStoresS3SettingsChange) {
+  request_.settings = {{"backup-to", "s3://b/p"}, {"s3-endpoint", "https://old.example.org"}};
+  request_.files = {{"s3-credentials-file", "old"}};
+  carry_out();
+  machine_.files = request_.files;
+  request_.settings["s3-endpoint"] = "https://new.example.org";
+  request_.files["s3-credentials-file"] = "new";
+  EXPECT_THAT(plan().warnings, IsEmpty()) << "there is no file store";
+  machine_.settings["file-store"] = "s3://b/files";
+  EXPECT_THAT(plan().warnings,
+              ElementsAre(Field(
+                  &Warning::text,
+                  HasSubstr("`s3-endpoint` (previously https://old.example.org), `s3-credentials-file`"))));
+  request_.settings = {{"backup-to", "s3://other/p"}, {"s3-endpoint", "https://old.example.org"}};
+  request_.files = machine_.files;
+  EXPECT_THAT(plan().warnings, IsEmpty()) << "only the location of the backups changes";
 }
 
 TEST_F(SetupPlan, ContinuesWithTheDataOfAnInterruptedRun) {
@@ -355,6 +395,17 @@ TEST_F(SetupPlan, JoinTakesTheClustersSettingsAndFiles) {
   EXPECT_TRUE(plan().changes_nothing());
 }
 
+TEST_F(SetupPlan, JoinLeavesOutThePeerAddressInTheMachinesOwnSettings) {
+  ask_to_join();
+  request_.shared.values["join"] = "192.0.2.1:7701,10.0.0.7:7201";
+  for (const SettingValues& settings :
+       {SettingValues{{"peer", "10.0.0.7:7201"}},
+        SettingValues{{"peer", "*:7701"}, {"advertise-peer", "10.0.0.7:7201"}}}) {
+    machine_.settings = settings;
+    EXPECT_THAT(plan().settings, Contains(Pair("join", "192.0.2.1:7701")));
+  }
+}
+
 TEST_F(SetupPlan, JoinNeverSetsAMembersDataAside) {
   carry_out();
   ask_to_join();
@@ -375,6 +426,13 @@ TEST_F(SetupPlan, RestoreContinuesAtItsSourceAndHappensOnce) {
   EXPECT_THAT(refusal_message(), HasSubstr("holds a chat already"));
   machine_.restored_from = request_.restore->source();
   EXPECT_TRUE(plan().changes_nothing());
+}
+
+TEST(SetupSummary, SaysThatABucketWasNotTested) {
+  const auto names_the_check =
+      Contains(AllOf(HasSubstr("not tested"), HasSubstr("parley cluster backups now")));
+  EXPECT_THAT(format_summary({.backup_location = "s3://typo/chat"}, SIZE_MAX), names_the_check);
+  EXPECT_THAT(format_summary({.backup_location = "/b"}, SIZE_MAX), Not(names_the_check));
 }
 
 }  // namespace

@@ -222,7 +222,7 @@ class Setup(ProgramTest):
         host = self.first
         host.data.mkdir()
         (host.data / "state.db").touch()
-        self.assertIn("but its log is missing", self.refused(host, *host.domain))
+        self.assertRegex(self.refused(host, *host.domain), "(?s)but its log is missing.*Correct the problem above before")
 
     def test_a_failure_names_the_changes_that_remain(self):
         host = self.first

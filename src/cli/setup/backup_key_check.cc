@@ -76,7 +76,13 @@ base::Result<void> check_backup_key(const Request& request, const Machine& machi
   }
   // A restore is never refused, because getting the chat back is more urgent than its next backup.
   if (plan.creates_backup_key && keeps_location && !request.restore) {
-    return refusal("BACKUP_KEY", problem);
+    return refusal("BACKUP_KEY",
+                   is_certain
+                       ? problem
+                       : fmt::format("encryption needs a location without earlier backups, but {} is already "
+                                     "in use. Add --backup-to with a new {}. If the existing backups are "
+                                     "encrypted, give their key with --backup-key-file FILE",
+                                     location, is_folder ? "folder" : "prefix"));
   }
   plan.warnings.push_back(
       {"BACKUP_KEY", fmt::format("new backups {} fail, because {}", is_certain ? "will" : "may", problem)});

@@ -5,10 +5,17 @@
 namespace parley::cli::setup {
 namespace {
 
-std::unexpected<base::Error> conflict(const std::string& problem) {
-  return refusal("ALREADY_SET_UP", problem +
-                                       ". To replace what is on this machine, add --start-over, which stops "
-                                       "the node and sets its data aside without deleting it");
+std::unexpected<base::Error> conflict(const Request& request, const std::string& problem) {
+  return refusal("ALREADY_SET_UP", problem + ". " + advice_on_starting_over(request));
+}
+
+// Returns the id of the machine's node, or the placeholder "ID" if the settings do not reveal it. A machine
+// that was set up without the setting `id` is node 1.
+std::string describe_node_id(const Machine& machine) {
+  if (machine.settings.contains("id")) {
+    return machine.settings.at("id");
+  }
+  return chat_address_of(machine.settings) ? "1" : "ID";
 }
 
 bool has_ca_of(const JoinLine& line, const Machine& machine) {
@@ -37,10 +44,11 @@ base::Result<DataStep> step_for_join(const Request& request, const Machine& mach
     return DataStep::join;
   }
   if (machine.has_data) {
-    return conflict(machine.paths.data + " holds the data of another node, but a joining node must be empty");
+    return conflict(request,
+                    machine.paths.data + " holds the data of another node, but a joining node must be empty");
   }
   if (!machine.ca_fingerprint.empty() && !has_ca_of(line, machine)) {
-    return conflict(machine.paths.tls + " holds a different CA than the cluster's");
+    return conflict(request, machine.paths.tls + " holds a different CA than the cluster's");
   }
   return DataStep::join;
 }
@@ -56,7 +64,8 @@ base::Result<DataStep> step_for_restore(const Request& request, const Machine& m
   if (machine.restored_from == request.restore->source()) {
     return chat_address_of(machine.settings) ? DataStep::keep : DataStep::adopt;
   }
-  return conflict(machine.paths.data + " holds a chat already, but a restore needs an empty data folder");
+  return conflict(request,
+                  machine.paths.data + " holds a chat already, but a restore needs an empty data folder");
 }
 
 base::Result<DataStep> step_for_new_chat(const Request& request, const Machine& machine) {
@@ -67,20 +76,24 @@ base::Result<DataStep> step_for_new_chat(const Request& request, const Machine& 
     return DataStep::keep;
   }
   if (!machine.has_data && machine.recorded_members > 1) {
-    return conflict(fmt::format(
-        "this machine is a member of a cluster, but {} is empty. To let its node rejoin, run `parleyd "
-        "--config {}`, stop it with Ctrl-C once it has logged \"ready:\", and repeat this command. To add "
-        "the machine as a new node instead, run `parley cluster invite` on another member",
-        machine.paths.data, machine.paths.settings_file));
+    return conflict(
+        request,
+        fmt::format("this machine is a member of a cluster, but {} is empty. To let its node rejoin, run "
+                    "`parley cluster invite --id {}` on another member, and paste the line that it prints on "
+                    "this machine. Alternatively, run `parleyd --config {}` here, stop it with Ctrl-C once "
+                    "it has logged \"ready:\", and repeat this command",
+                    machine.paths.data, describe_node_id(machine), machine.paths.settings_file));
   }
   if (machine.settings.contains("join") || machine.settings.contains("cluster") ||
       machine.recorded_members > 1) {
     return conflict(
+        request,
         "this machine is configured as a member of a cluster. To let it join, run `parley cluster invite` on "
         "another member");
   }
   if (!machine.has_data && machine.recorded_members > 0) {
     return conflict(
+        request,
         fmt::format("this machine has run a chat before, but {} is empty. Check that its disk is mounted, or "
                     "use --restore",
                     machine.paths.data));
@@ -99,9 +112,19 @@ std::string advice_for_new_address(const Machine& machine) {
 
 }  // namespace
 
+std::string advice_on_starting_over(const Request& request) {
+  if (request.join || request.restore) {
+    return "To replace what is on this machine, add --start-over, which stops the node and sets its data "
+           "aside without deleting it";
+  }
+  return "Add --start-over only if you want a new, empty chat: this machine then leaves its cluster, and its "
+         "old data is set aside without being deleted";
+}
+
 base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machine) {
   if (machine.was_removed && !request.starts_over) {
-    return conflict(machine.paths.data + " holds the data of a node that was removed from its cluster");
+    return conflict(request,
+                    machine.paths.data + " holds the data of a node that was removed from its cluster");
   }
   const auto step = request.join      ? step_for_join(request, machine)
                     : request.restore ? step_for_restore(request, machine)
@@ -113,8 +136,8 @@ base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machi
   if (*step == DataStep::keep) {
     const auto present = chat_address_of(machine.settings);
     if (request.chat && present && present->host_port != request.chat->host_port) {
-      return conflict(fmt::format("this machine serves the chat at {} already. {}", base::url_of(*present),
-                                  advice_for_new_address(machine)));
+      return conflict(request, fmt::format("this machine serves the chat at {} already. {}",
+                                           base::url_of(*present), advice_for_new_address(machine)));
     }
     return plan;
   }
@@ -129,7 +152,7 @@ base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machi
                                ? has_ca_of(*request.join, machine)
                                : machine.ca_covers_domain && (request.restore || !request.starts_over);
   if (has_ca && !can_keep_ca && !request.starts_over) {
-    return conflict(fmt::format("the CA in {} is limited to another domain", machine.paths.tls));
+    return conflict(request, fmt::format("the CA in {} is limited to another domain", machine.paths.tls));
   }
   plan.sets_data_aside = machine.has_data && request.starts_over;
   plan.sets_ca_aside = has_ca && !can_keep_ca;

@@ -11,4 +11,8 @@ namespace parley::cli::setup {
 // or CA and does not ask to start over.
 [[nodiscard]] base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machine);
 
+// Returns a sentence for a refusal, without the final period, that says what adding --start-over to `request`
+// would do.
+[[nodiscard]] std::string advice_on_starting_over(const Request& request);
+
 }  // namespace parley::cli::setup

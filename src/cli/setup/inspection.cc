@@ -15,6 +15,7 @@
 #include "base/net/listen_address.h"
 #include "base/os/read_file.h"
 #include "base/text/trim_and_split.h"
+#include "cli/setup/data_step.h"
 #include "cli/setup/local_node.h"
 #include "cli/setup/network_probes.h"
 #include "tls/certificate_files.h"
@@ -172,8 +173,8 @@ base::Result<Machine> inspect_machine(const Request& request) {
     if (!ca && !request.starts_over) {
       return refusal("AUTHORITY",
                      fmt::format("the CA in {} is incomplete or damaged ({}); put back both of its "
-                                 "files, or add --start-over",
-                                 paths.tls, ca.error()));
+                                 "files. {}",
+                                 paths.tls, ca.error(), advice_on_starting_over(request)));
     }
   }
   std::error_code ignored;

@@ -134,9 +134,11 @@ class Installation {
     error.outcome = undone ? base::Outcome::refused : base::Outcome::unknown;
     const std::string exceptions =
         lasting_changes_.empty() ? "" : fmt::format(", except that {}", fmt::join(lasting_changes_, " and "));
-    error.message +=
-        undone ? "\nThis machine is as it was before" + exceptions + ". You can run the command again."
-               : "\nNot all changes could be reversed: " + undone.error().message;
+    const char* const next_step = reporter_.stop.stop_requested()
+                                      ? "You can run the command again."
+                                      : "Correct the problem above before you run the command again.";
+    error.message += undone ? fmt::format("\nThis machine is as it was before{}. {}", exceptions, next_step)
+                            : "\nNot all changes could be reversed: " + undone.error().message;
     // The failed join may have left this node in the cluster: the leader adds a node on receiving its
     // request, even if it cannot connect back to that node. This machine cannot check whether the node was
     // added. It cannot remove the node either, because only a member may remove a node. So explain to the

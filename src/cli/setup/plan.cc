@@ -48,6 +48,9 @@ class SettingsPlanner {
     warn_if_address_is_foreign();
     plan_listener("client", request_.client_port, 7700);
     plan_listener("peer", request_.peer_port, 7701);
+    if (plan_.data_step == DataStep::join) {
+      plan_join_addresses();
+    }
     if (is_first_setup_ && !request_.join) {
       plan_default_certificate();
       plan_default_backups();
@@ -145,13 +148,21 @@ class SettingsPlanner {
         set(file.key, std::nullopt);
       }
     }
-    // Set `join` to the members' peer addresses, except this machine's own. The list can contain that address
-    // if this machine has taken over the address of a lost member.
-    const std::string own_peer =
-        base::to_string({own_address(), request_.peer_port != 0 ? request_.peer_port : std::uint16_t{7701}});
-    const std::string listed = value_of(shared, "join");
+  }
+
+  // Sets `join` to the members' peer addresses, except this machine's own. The list contains that address if
+  // this machine has taken over the address of a lost member, or was that member. The peer listener must have
+  // been planned already.
+  void plan_join_addresses() {
+    base::Address peer = listen_address_of(plan_.settings, "peer");
+    if (peer.host == "*") {
+      peer.host = own_address();
+    }
+    const std::string listed = value_of(request_.shared.values, "join");
     std::vector<std::string_view> members = base::split_list(listed);
-    std::erase(members, own_peer);
+    for (const base::Address& own : {peer, listen_address_of(plan_.settings, "advertise-peer")}) {
+      std::erase(members, base::to_string(own));
+    }
     set("join", members.empty() ? base::to_string(request_.join->inviter)
                                 : fmt::format("{}", fmt::join(members, ",")));
   }
@@ -348,6 +359,33 @@ void warn_about_dns(const Machine& machine, Plan& plan) {
                          host, fmt::join(found, ", "), own)});
 }
 
+// The operator usually gives the --s3-* flags for the backups, but the file store uses the same settings. A
+// change is not an error, because the store's address or credentials may really have changed.
+void warn_if_file_store_is_affected(const Request& request, const Machine& machine, Plan& plan) {
+  if (!is_turned_on(machine.settings, "file-store") || !is_turned_on(plan.settings, "file-store")) {
+    return;
+  }
+  std::vector<std::string> changed;
+  for (const char* key : {"s3-endpoint", "s3-region", "s3-credentials-file", "s3-ca"}) {
+    const bool has_flag = request.settings.contains(key) || request.files.contains(key);
+    if (has_flag && plan.changes.contains(key)) {
+      changed.push_back(fmt::format("`{}` (previously {})", key,
+                                    machine.settings.contains(key) ? machine.settings.at(key) : "not set"));
+    } else if (has_flag && plan.files.contains(value_of(plan.settings, key))) {
+      changed.push_back(fmt::format("`{}`", key));
+    }
+  }
+  if (!changed.empty()) {
+    plan.warnings.push_back(
+        {"FILE_STORE_AFFECTED",
+         fmt::format("the file store at {} uses the same S3 settings as the backups, and this command "
+                     "changes {}. Uploads and downloads on this node will fail unless the new values also "
+                     "work for the file store. Check that with `parley cluster file-store`, and if it "
+                     "reports a problem, run `parley setup` with the previous values",
+                     plan.settings.at("file-store"), fmt::join(changed, ", "))});
+  }
+}
+
 }  // namespace
 
 base::Result<Plan> make_plan(const Request& request, const Machine& machine) {
@@ -369,6 +407,7 @@ base::Result<Plan> make_plan(const Request& request, const Machine& machine) {
   if (const auto checked = check_planned_settings(machine, *plan); !checked) {
     return std::unexpected(checked.error());
   }
+  warn_if_file_store_is_affected(request, machine, *plan);
   if (uses_acme_staging(plan->settings)) {
     plan->warnings.push_back({"ACME_STAGING",
                               "browsers do not trust certificates from Let's Encrypt's staging server; after "

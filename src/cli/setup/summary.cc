@@ -96,6 +96,10 @@ std::string describe_backups(const Summary& summary) {
         "choose another location with `parley setup --backup-to LOCATION`.";
   } else if (!summary.backup_location.contains("://")) {
     text += " Keep a copy on another machine.";
+  } else if (!summary.is_rehearsal) {
+    text +=
+        " This command has not tested whether the node can write to that bucket. Check that with `parley "
+        "cluster backups now`.";
   }
   if (summary.has_new_backup_key) {
     text += fmt::format(" Copy the key {} to a safe place now, because no backup can be restored without it.",
