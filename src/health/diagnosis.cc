@@ -168,8 +168,7 @@ Finding check_versions(const std::vector<NodeObservation>& nodes) {
 // Returns the remedy for `node`, whose ports cannot be reached. If the local node cannot write (`is_writable`
 // is false), the local node may be the one that is cut off. The remedy then does not suggest replacing
 // `node`, which may well be running.
-std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writable, bool is_ca_rotating,
-                                    bool is_displaced) {
+std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writable, bool is_ca_rotating) {
   if (node.report || node.is_in_contact) {
     return "the node is running; check its addresses, DNS and the firewall";
   }
@@ -177,7 +176,7 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
     return "start it if it is stopped; if it has moved, put the current address of any member in this node's "
            "join setting";
   }
-  if (is_displaced) {
+  if (node.is_address_taken) {
     return fmt::format("run parley cluster remove {}, because another node has taken its place", node.id);
   }
   if (is_ca_rotating) {
@@ -238,8 +237,7 @@ void add_set_aside_findings(std::uint32_t node_id, const std::vector<std::string
 }  // namespace
 
 std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is_writable,
-                              const Observer& observer, bool is_ca_rotating,
-                              const std::set<std::uint32_t>& displaced_ids) {
+                              const Observer& observer, bool is_ca_rotating) {
   std::vector<Finding> findings = {check_majority(nodes, is_writable, observer)};
   const auto add_ok_if_none = [&findings](const char* subject, const std::string& description) {
     if (findings.back().subject != subject) {
@@ -251,7 +249,7 @@ std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is
       findings.push_back(
           {"ports", Health::wrong,
            fmt::format("node {} does not respond at {}", node.id, fmt::join(node.closed_ports, ", ")),
-           remedy_for_closed_ports(node, is_writable, is_ca_rotating, displaced_ids.contains(node.id))});
+           remedy_for_closed_ports(node, is_writable, is_ca_rotating)});
     }
   }
   add_ok_if_none("ports", "all are reachable from " + observer.machine);

@@ -2,8 +2,6 @@
 // suggested remedy.
 #pragma once
 
-#include <cstdint>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -25,11 +23,9 @@ struct Observer {
 
 // Returns at least one finding for each subject that could be checked. kCopiesSubject appears only if a node
 // keeps data that was set aside or that may belong to another cluster. `is_writable` says whether the local
-// node accepts writes, and `is_ca_rotating` whether a CA rotation is in progress. `displaced_ids` holds the
-// members whose peer address now belongs to another member.
+// node accepts writes, and `is_ca_rotating` whether a CA rotation is in progress.
 [[nodiscard]] std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is_writable,
-                                            const Observer& observer = {}, bool is_ca_rotating = false,
-                                            const std::set<std::uint32_t>& displaced_ids = {});
+                                            const Observer& observer = {}, bool is_ca_rotating = false);
 // Returns the finding for a node that is not a member of any cluster yet. `trouble` is the explanation from
 // the node's status.
 [[nodiscard]] Finding diagnose_non_member(const std::string& trouble);

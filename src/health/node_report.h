@@ -59,6 +59,7 @@ struct NodeObservation {
   std::vector<std::string> closed_ports;
   bool is_in_contact = false;        // The local node is in contact with this node.
   std::optional<NodeReport> report;  // Empty if the node did not respond.
+  bool is_address_taken = false;     // Another member now runs at this node's peer address.
 };
 
 }  // namespace parley::health

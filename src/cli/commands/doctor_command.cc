@@ -73,10 +73,10 @@ NodeObservation examine_node(const v1::Node& node, const v1::GetStatusResponse& 
                              tls::BlockingConnection::Time deadline) {
   // The probes below do not check who responds, so they would mistake the address's new owner for `node`.
   if (const v1::Node* const owner = find_new_owner_of_address(node, status)) {
-    return {
-        .id = node.id(),
-        .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
-        .closed_ports = {fmt::format("--peer {}, which node {} now uses", node.peer_addr(), owner->id())}};
+    return {.id = node.id(),
+            .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
+            .closed_ports = {fmt::format("--peer {}, which node {} now uses", node.peer_addr(), owner->id())},
+            .is_address_taken = true};
   }
   // An address that is not known yet gets port 0 here. For example, a node that has never run has not
   // announced its client and web addresses.
@@ -196,11 +196,7 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
   }
   const auto deadline = std::chrono::steady_clock::now() + context.timeout() / 2;
   std::vector<std::future<NodeObservation>> examinations;
-  std::set<std::uint32_t> displaced_ids;
   for (const v1::Node& node : status->nodes()) {
-    if (find_new_owner_of_address(node, *status) != nullptr) {
-      displaced_ids.insert(node.id());
-    }
     examinations.push_back(std::async(std::launch::async, examine_node, node, std::cref(*status), deadline));
   }
   const std::vector<Finding> task_findings = fetch_task_findings(context, *admin);
@@ -210,8 +206,7 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
   }
   const bool is_ca_rotating =
       std::ranges::count(task_findings, health::kRotationSubject, &Finding::subject) > 0;
-  std::vector<Finding> findings =
-      health::diagnose(nodes, status->writable(), {}, is_ca_rotating, displaced_ids);
+  std::vector<Finding> findings = health::diagnose(nodes, status->writable(), {}, is_ca_rotating);
   if (const auto found = status->writable() ? has_admin(*admin, context.timeout() / 2) : std::nullopt) {
     findings.push_back(health::diagnose_admins(*found));
   }
