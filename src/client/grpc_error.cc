@@ -3,6 +3,8 @@
 #include <google/protobuf/util/time_util.h>
 
 #include <optional>
+#include <string>
+#include <string_view>
 
 #include "parley/internal/v1/rpc_status.pb.h"
 #include "parley/v1/api.pb.h"
@@ -45,6 +47,19 @@ bool is_unknown_method(const grpc::Status& status) {
          status.error_details().empty();
 }
 
+// gRPC's message for a response whose HTTP status is not 200 begins with this text, and ends with that
+// status.
+constexpr std::string_view kHttpStatusPrefix = "Received http2 header with status: ";
+
+// Explains a response that has the HTTP status `status`. A node responds to every gRPC call with status 200.
+std::string explain_http_status(const std::string& server, std::string_view status) {
+  const bool is_gateway_error = status == "502" || status == "503" || status == "504";
+  return server + " responded with HTTP status " + std::string(status) +
+         (is_gateway_error ? "; it is probably a reverse proxy that found no working node"
+                           : "; it is probably a web server or a reverse proxy that does not forward gRPC, "
+                             "so connect to a node's client port instead");
+}
+
 }  // namespace
 
 AttemptError to_attempt_error(const grpc::Status& status, const std::string& server) {
@@ -64,6 +79,8 @@ AttemptError to_attempt_error(const grpc::Status& status, const std::string& ser
     error.outcome = base::Outcome::unknown;
     if (error.code == base::Code::deadline_exceeded) {
       error.message = "no response arrived";  // gRPC's message only repeats the name of the code.
+    } else if (error.message.starts_with(kHttpStatusPrefix)) {
+      error.message = explain_http_status(server, error.message.substr(kHttpStatusPrefix.size()));
     } else if (error.message.empty()) {
       error.message = base::to_string(error.code) + " (no details given)";
     }

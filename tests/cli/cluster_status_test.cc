@@ -1,4 +1,4 @@
-// Tests the note below the table of `parley cluster status`, which says how many voters may fail.
+// Tests the notes below the table of `parley cluster status`, such as how many voters may fail.
 #include "cli/cluster/cluster_status.h"
 
 #include <gmock/gmock.h>
@@ -44,6 +44,12 @@ TEST(ClusterStatus, NoteDoesNotCountAVoterThatDidNotRespond) {
   const v1::GetStatusResponse status = status_with_working_voters(3);
   EXPECT_THAT(format_status_table(status, {{1, status}, {2, status}}, true).back(),
               ::testing::HasSubstr("the chat needs every working voter"));
+}
+
+TEST(ClusterStatus, NoteNamesTheHealthyNodesThatTheCommandCouldNotQuery) {
+  const v1::GetStatusResponse status = status_with_working_voters(3);
+  EXPECT_THAT(format_status_table(status, {{1, status}}, true),
+              ::testing::Contains(::testing::StartsWith("node 1 is in contact with nodes 2, 3, which")));
 }
 
 }  // namespace

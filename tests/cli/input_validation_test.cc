@@ -162,6 +162,7 @@ TEST(CliInput, RejectsMalformedAndOutOfRangeNumbers) {
 TEST(CliInput, RejectsMalformedAddresses) {
   expect_all_refused({
       {{"--servers", "http://127.0.0.1:7700", "inbox"}, "", "omit \"http://\" and write", 2},
+      {{"--servers", "http://127.0.0.1/chat", "inbox"}, "", "a URL with a path", 2},
       {{"--servers", "127.0.0.1:7700,grpc://127.0.0.1:7710", "inbox"}, "", "omit \"grpc://\"", 2},
       {{"open", "--http", "ftp://127.0.0.1:8080/"}, "", "the scheme must be http:// or https://", 2},
       {{"--servers", "127.0.0.1:7700\xff", "inbox"}, "", "a number from 1 to 65535", 2},

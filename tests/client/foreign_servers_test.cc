@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "client/client.h"
+#include "client/grpc_error.h"
 #include "client/watch.h"
 #include "tests/client/scripted_server.h"
 #include "tests/support/wait_until.h"
@@ -173,6 +174,15 @@ TEST(ForeignServers, FailsOverFromPeerPortWithSameRequestId) {
     EXPECT_TRUE(client.get_account({}).has_value());
   }
   EXPECT_THAT(node.ids(), AllOf(SizeIs(4), Each("01890a5d-ac96-774c-bcce-b302099a8057")));
+}
+
+TEST(ForeignServers, ExplainsAnHttpStatusFromAReverseProxy) {
+  const auto message_for = [](const std::string& http_status) {
+    const grpc::Status status(grpc::StatusCode::UNKNOWN, "Received http2 header with status: " + http_status);
+    return to_attempt_error(status, "proxy:443").error.message;
+  };
+  EXPECT_THAT(message_for("415"), AllOf(HasSubstr("proxy:443"), HasSubstr("does not forward gRPC")));
+  EXPECT_THAT(message_for("503"), HasSubstr("found no working node"));
 }
 
 TEST(ForeignServers, RefusesCallIfAllServersArePeerPorts) {

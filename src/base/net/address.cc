@@ -38,9 +38,11 @@ std::expected<Address, std::string> parse_address(std::string_view text, bool al
   }
   if (const auto scheme = text.find("://"); scheme != std::string_view::npos) {
     std::string without_scheme(text.substr(scheme + 3));
-    while (without_scheme.ends_with('/')) {
-      without_scheme.pop_back();
+    const std::size_t path_start = std::min(without_scheme.find('/'), without_scheme.size());
+    if (without_scheme.find_first_not_of('/', path_start) != std::string::npos) {
+      return address_error(text, "it is a URL with a path");
     }
+    without_scheme.resize(path_start);
     const bool has_port = without_scheme.rfind(':') != std::string::npos && !without_scheme.ends_with(']');
     return address_error(text, "it begins with a scheme; omit \"" + std::string(text.substr(0, scheme + 3)) +
                                    "\" and write \"" + without_scheme + (has_port ? "" : ":PORT") + "\"");

@@ -124,6 +124,25 @@ std::string reduced_tolerance_note(const v1::GetStatusResponse& status,
       status.nodes_size() == 2 ? "when a third node joins" : "after connecting and catching up");
 }
 
+// Returns a note on the nodes that are in contact with `observer` but did not respond to this command, or an
+// empty string if there are none.
+std::string unreachable_nodes_note(const v1::GetStatusResponse& observer,
+                                   const std::function<bool(std::uint32_t)>& is_unresponsive) {
+  std::vector<std::uint32_t> ids;
+  for (const v1::Node& node : observer.nodes()) {
+    if (node.healthy() && is_unresponsive(node.id())) {
+      ids.push_back(node.id());
+    }
+  }
+  if (ids.empty()) {
+    return "";
+  }
+  return fmt::format(
+      "node {} is in contact with {}, which this command could not query; if that persists, check that this "
+      "machine can reach the client ports above, and that the profile or --authority names the cluster's CA",
+      observer.node_id(), health::list_nodes(ids));
+}
+
 // Returns the status of the node that claims to be leader in the highest term, or null if no node does.
 const v1::GetStatusResponse* find_leader(const StatusByNode& statuses) {
   const v1::GetStatusResponse* leader = nullptr;
@@ -212,9 +231,12 @@ std::vector<std::string> format_status_table(const v1::GetStatusResponse& first,
   }
   // The leader reports a node as healthy for a short time after that node has stopped.
   const auto is_unresponsive = [&](std::uint32_t id) { return were_all_queried && !statuses.contains(id); };
-  if (std::string note = reduced_tolerance_note(leader != nullptr ? *leader : first, is_unresponsive);
-      !note.empty()) {
-    lines.push_back(std::move(note));
+  const v1::GetStatusResponse& observer = leader != nullptr ? *leader : first;
+  for (const std::string& note : {unreachable_nodes_note(observer, is_unresponsive),
+                                  reduced_tolerance_note(observer, is_unresponsive)}) {
+    if (!note.empty()) {
+      lines.push_back(note);
+    }
   }
   for (const auto& [id, node_status] : statuses) {
     if (!node_status.trouble().empty()) {
