@@ -17,6 +17,8 @@ cmake_path(GET CMAKE_CURRENT_LIST_DIR PARENT_PATH parley_root)
 add_library(parley_options INTERFACE)
 target_include_directories(parley_options INTERFACE ${parley_root}/src)
 target_compile_definitions(parley_options INTERFACE _GLIBCXX_ASSERTIONS)
+# CMAKE_CXX_STANDARD does not reach a project that uses src/raft as a library, but the headers need C++23 there too.
+target_compile_features(parley_options INTERFACE cxx_std_23)
 # The warnings are not imposed on projects that use src/raft as a library.
 if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   target_compile_options(parley_options INTERFACE
