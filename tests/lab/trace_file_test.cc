@@ -5,6 +5,7 @@
 
 #include "lab/checkers/promises.h"
 #include "lab/experiment/schedule_generator.h"
+#include "lab/protocols/registry.h"
 #include "raft/random.h"
 
 namespace parley::lab {
@@ -130,6 +131,9 @@ TEST(LabTraceFile, ErrorsNameTheStepAndTheField) {
 TEST(LabTraceFile, ErrorsInTheWholeFileNameTheirCause) {
   std::string too_many_steps = R"({"action": "heal"})";
   for (std::size_t step = 0; step < kMaxTraceSteps; ++step) too_many_steps += R"(,{"action": "heal"})";
+  std::string protocol_names;
+  for (const Protocol& protocol : all_protocols_and_variants())
+    protocol_names += std::string(protocol.name) + ", ";
   const std::vector<std::pair<std::string, std::string>> cases{
       {" \r\n", "the trace is empty"},
       {"{\r\n  \"protocol\" 1}", "not valid JSON at line 2, column 14"},
@@ -140,7 +144,7 @@ TEST(LabTraceFile, ErrorsInTheWholeFileNameTheirCause) {
       {std::string(kMaxTraceBytes + 1, ' '), "the trace has 65537 bytes, but the limit is 65536"},
       {R"({"seed": 1e999})", "a number that is too large"},
       {R"({"steps": []})", R"(the trace lacks the field "protocol")"},
-      {R"({"protocol": "paxos"})", R"(bully, write-to-all, raft, bully-latest-commit, but is "paxos")"},
+      {R"({"protocol": "paxos"})", "must be one of " + protocol_names + R"(but is "paxos")"},
       {R"({"protocol": "raft", "breaks": "all"})", R"("breaks" must be one of nothing-lost, nothing-twice)"},
       {R"({"protocol": "raft", "title": 1})", R"("title" must be text in quotes, but is 1)"},
       {R"({"\u001b[2J": 1})", R"(unknown field "\u001b[2J")"},
