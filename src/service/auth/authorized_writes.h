@@ -108,13 +108,14 @@ void write_admin_command(const CallBasePtr& call, const std::string& request_id,
   }
   command.request.id = *id;
   command.origin = call->origin();
+  const chat::StateFormat format = chat::required_format(command);
   write_as_admin(
       call,
       [command = std::move(command)](const std::optional<chat::Principal>& principal) mutable {
         command.principal = principal;
         return with_content_digest(command);
       },
-      std::move(on_success), Command::kSinceFormat);
+      std::move(on_success), format);
 }
 
 // Like the overload above, for a request that has a request id and whose response contains only the position.
