@@ -211,6 +211,9 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
     {Verdict::bot_suffix_needed, Code::invalid_argument, "INVALID_NAME", "new_name",
      "A bot's name must end in -bot."},
 });
+// Nodes and the importer reject a verdict above kNewestVerdict as unknown when they receive it.
+static_assert(std::ranges::max(kVerdictErrors, {}, &VerdictError::verdict).verdict <= kNewestVerdict,
+              "set kNewestVerdict in command_result.h to the last Verdict");
 
 }  // namespace
 
