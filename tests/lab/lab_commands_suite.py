@@ -38,7 +38,8 @@ class CommandLine(LabTest):
                             "replay": "FILE is required",
                             "page --port 70000": "--port",
                             "check-raft --terms none": "--terms",
-                            "check-raft --terms 99": "terms must be between",
+                            "check-raft --terms -1": "from 1 to 8",
+                            "check-raft --terms 99": "from 1 to 8",
                             "check-raft --preset huge": 'no preset "huge"',
                             "client messages": "--protocol is required",
                             "serve --id 1": "--protocol is required",
@@ -103,7 +104,8 @@ class Experiments(LabTest):
 
     def test_check_raft_reports_its_states_or_its_limit(self):
         self.assertRegex(self.command(LAB, "check-raft", "--terms", 1, "--commands", 1), r"(?s)terms=1 commands=1.*states")
-        self.assertIn("states", self.command(LAB, "check-raft", "--terms", 2, "--max-states", 10, code=2))
+        self.assertRegex(self.command(LAB, "check-raft", "--terms", 2, "--max-states", 10, code=2),
+                         r"counts as 60 states, because .* raise --max-states")
 
     def test_the_page_is_the_default_command(self):
         with subprocess.Popen([LAB], stdout=subprocess.PIPE, text=True, env={}) as page:

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <limits>
 #include <memory>
 #include <string>
 #include <utility>
@@ -54,16 +53,17 @@ args::Option preset_option(std::vector<Preset>& into) {
 }
 
 // Returns the options that override single bounds. Each given option appends to `changes` a function that
-// sets its bound. The model checker validates the values later.
+// sets its bound.
 std::vector<args::Option> bound_options(std::vector<std::function<void(Bounds&)>>& changes) {
   const auto number = [&changes](std::string name, std::uint32_t Bounds::* field, std::string_view help) {
     const auto store = [&changes, field](std::uint64_t value) {
       changes.emplace_back([=](Bounds& bounds) { bounds.*field = static_cast<std::uint32_t>(value); });
     };
+    const model_checker::BoundRange range = model_checker::range_of(field);
     return args::Option{.name = std::move(name),
                         .value_name = "N",
                         .help = fmt::format("{} (default: {})", help, Bounds{}.*field),
-                        .parse = args::whole_number(0, std::numeric_limits<std::uint32_t>::max(), store),
+                        .parse = args::whole_number(range.min, range.max, store),
                         .group = "Bounds"};
   };
   const auto flag = [&changes](std::string name, bool Bounds::* field, std::string help) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/ensure.h"
+
 namespace parley::lab::model_checker {
 namespace {
 
@@ -104,6 +106,12 @@ constexpr std::array kPresets{
 };
 
 }  // namespace
+
+BoundRange range_of(std::uint32_t Bounds::* field) {
+  const auto* const bound = std::ranges::find(kNumericBounds, field, &NumericBound::field);
+  base::ensure(bound != kNumericBounds.end(), "every numeric bound must have a range");
+  return {.min = bound->min, .max = bound->max};
+}
 
 std::expected<void, std::string> validate(const Bounds& bounds) {
   for (const NumericBound& bound : kNumericBounds) {

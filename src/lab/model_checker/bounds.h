@@ -36,6 +36,13 @@ struct Bounds {
   bool operator==(const Bounds&) const = default;
 };
 
+struct BoundRange {
+  std::uint32_t min = 0;
+  std::uint32_t max = 0;
+};
+// Returns the values that validate() accepts for a numeric field of Bounds.
+[[nodiscard]] BoundRange range_of(std::uint32_t Bounds::* field);
+
 // Returns a message that names the first bound that is out of range, if there is one.
 [[nodiscard]] std::expected<void, std::string> validate(const Bounds& bounds);
 

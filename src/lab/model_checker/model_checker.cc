@@ -92,8 +92,8 @@ std::expected<Report, std::string> check(const Bounds& bounds, const Options& op
     switch (report.error().cause) {
       case Interruption::Cause::too_many_states:
         return std::unexpected(fmt::format(
-            "the search exceeded its limit of {} states without a verdict ({}); lower the bounds or "
-            "raise the limit",
+            "the search exceeded its limit of {} states without a verdict. {} Lower the bounds, or "
+            "raise --max-states.",
             options.max_states, details));
       case Interruption::Cause::asymmetry:
         used.reductions.symmetry = false;

@@ -100,8 +100,10 @@ class BreadthFirstSearch {
     }
     return Interruption{
         Cause::too_many_states,
-        fmt::format("{} cluster states and {} node states, which count {} times each, at depth {}",
-                    visited_.size(), node_states, kStatesPerNodeState, report_.depth)};
+        fmt::format(
+            "At depth {}, it had stored {} cluster states and {} node states. A node state counts as {} "
+            "states, because it holds a whole Raft core and so needs more memory.",
+            report_.depth, visited_.size(), node_states, kStatesPerNodeState)};
   }
 
   std::uint64_t max_states_;
