@@ -80,20 +80,35 @@ test_views_and_long_browser_specs() { npm_run test:look && run_playwright long -
 # first python3 on the PATH may be another installation, which would not find Debian's Selenium package.
 test_webkit() { xvfb-run -a /usr/bin/python3 -B tests/clients/webkit_journey.py build/release; }
 
+# label_of ARGUMENT: prints the CTest label that an argument of ./dev test names. A folder may be given as a path.
+label_of() {
+  local label=${1#./}
+  label=${label#tests/}
+  label=${label%/}
+  [[ $label =~ ^(unit|sim|process|long|slow)$ || ($label != */* && -f tests/$label/CMakeLists.txt) ]] ||
+    die "unknown label '$1'; use unit, sim, process, or a folder directly in tests/"
+  echo "$label"
+}
+
 test_selection() {
   local preset=release regex='' labels=() filters=()
   while [[ $# != 0 ]]; do
     case $1 in
-      --preset) preset=${2:?--preset needs a name}; shift 2 ;;
-      -R) regex=${2:?-R needs a regular expression}; shift 2 ;;
+      --preset) preset=${2:-}; [[ -n $preset ]] || die '--preset needs a name'; shift 2 ;;
+      -R) regex=${2:-}; [[ -n $regex ]] || die '-R needs a regular expression'; shift 2 ;;
+      --all) die '--all cannot be combined with other arguments; a label or -R already runs the slow and long tests that it selects' ;;
       -*) die "unknown option '$1'; see ./dev test --help" ;;
-      *) labels+=("$1"); shift ;;
+      *) labels+=("$(label_of "$1")"); shift ;;
     esac
   done
   require_packages build test
   build_targets "$preset" "${labels[@]/#/tests_}"
   [[ -z $regex ]] || filters+=(-R "$regex")
   [[ ${#labels[@]} == 0 ]] || filters+=(-L "$(any_of "${labels[@]}")")
+  if [[ -n $regex && $(run_ctest "$preset" --show-only "${filters[@]}" 2>&1) == *'Total Tests: 0'* ]]; then
+    die "no selected test program matches '$regex'. -R matches the names of programs. To select cases, run a program" \
+      "with --gtest_filter: build/$preset/tests/PROGRAM --gtest_filter='*CASE*'"
+  fi
   run_ctest "$preset" "${filters[@]}"
 }
 
@@ -112,8 +127,8 @@ A table at the end shows the time, the CPU time and the result of each stage.
 
 The other arguments select CTest tests, which then run with their long cases:
 
-  LABEL            run the tests with this label: unit, sim, process, or the name of a folder in tests/
-  -R REGEX         run the tests whose names match
+  LABEL            run the tests with this label: unit, sim, process, or a folder in tests/ (raft or tests/raft)
+  -R REGEX         run the test programs whose names match; to select cases, run a program with --gtest_filter
   --preset PRESET  use this build (default: release)
 END
 }
