@@ -59,8 +59,12 @@ void minimize_and_print_trace(const RunOptions& failing) {
     fmt::print("The failure did not recur when the seed was run again.\n");
     return;
   }
-  fmt::print("Minimized to the first {} faults: {}\nThe last {} of {} trace lines:\n", minimal.max_faults,
-             again.failure->description, tail.size(), lines);
+  if (minimal.max_faults == 0) {
+    fmt::print("The failure also occurs without any injected fault: {}\n", again.failure->description);
+  } else {
+    fmt::print("Minimized to the first {} faults: {}\n", minimal.max_faults, again.failure->description);
+  }
+  fmt::print("The last {} of {} trace lines:\n", tail.size(), lines);
   for (const std::string& line : tail) {
     fmt::print("{}\n", line);
   }
@@ -93,7 +97,7 @@ int run(const Arguments& arguments) {
   print_total(total, spent_s());
   if (!total.failure) {
     for (const auto& [fault, times] : total.faults) {
-      fmt::print("  {:<28}{:>12}\n", fault, times);
+      fmt::print("  {:<36}{:>12}\n", fault, times);
     }
     return 0;
   }

@@ -9,6 +9,10 @@ if(PARLEY_SANITIZER STREQUAL "")
   add_custom_target(sim_quick_test)
   add_dependencies(sim_quick_test parley_sim)
   parley_register_test(sim_quick_test COMMAND parley_sim --seeds 100 LABELS sim)
+
+  # This planted bug causes a failure by itself, so minimizing the run removes every fault.
+  parley_register_test(sim_failure_report_test COMMAND parley_sim --seeds 20 --plant stale_read LABELS sim)
+  set_tests_properties(sim_failure_report_test PROPERTIES PASS_REGULAR_EXPRESSION "also occurs without any injected fault")
 endif()
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)

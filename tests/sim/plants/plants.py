@@ -72,9 +72,10 @@ def run_simulator(seeds: int) -> tuple[bool, str]:
     failed = re.search(r"^FAILED (.*)$", done.stdout, re.MULTILINE)
     faults = re.search(r"^Minimized to the first (\d+) faults", done.stdout, re.MULTILINE)
     if failed:
+        needed = "0" if "also occurs without any injected fault" in done.stdout else faults[1] if faults else "?"
         error_lines = re.findall(r"^(?!terminate|\s).+$", done.stderr, re.MULTILINE)
         cause = f" ({error_lines[0]})" if error_lines and "the process ended" in failed[1] else ""
-        return True, f"found {failed[1]}{cause}; faults needed: {faults[1] if faults else '?'}"
+        return True, f"found {failed[1]}{cause}; faults needed: {needed}"
     return False, f"NOT FOUND in {seeds} seeds" if done.returncode == 0 else "the simulator fails: " + done.stderr[-500:]
 
 
