@@ -11,7 +11,9 @@ Error wrong_name_or_password() {
 }
 
 Error session_ended() {
-  return refused(Code::unauthenticated, "SESSION_ENDED", "The session has ended. Log in again.");
+  return refused(Code::unauthenticated, "SESSION_ENDED",
+                 "The session has ended, or the bot token was revoked, replaced or suspended. If you are a "
+                 "person, log in again. For a bot, ask an admin for a working token.");
 }
 
 Error account_not_found(std::string_view field) {
