@@ -97,7 +97,9 @@ class SecondFactors(LoginTest):
         retry = self.call("LoginService/CompleteLogin", ticket=tickets[node], code=code)
         self.assertEqual(retry["session"]["token"], result["session"]["token"])
         self.assertIn("already used", self.log_in_with_code("ann", f"{code[:3]} {code[3:]}", code=1))
+        self.assertIn("on the line after the password", self.cli("login", "ann", code=2))
         self.assertIn("logged in as ann", self.log_in_with_code("ann", recovery_codes[0].upper()))
+        self.assertIn("an unused recovery code", self.log_in_with_code("ann", recovery_codes[0], code=1))
         self.assertEqual(self.cli_rows("second-factor", "list")[0]["recoveryCodesLeft"], 9)
         for stored in (base64.b32decode(secret), secret.encode(), recovery_codes[1].encode()):
             self.assertFalse(self.data_folders_contain(stored))
@@ -107,7 +109,7 @@ class SecondFactors(LoginTest):
         self.start_chat(1)
         offer = self.call("LoginService/BeginEnrollment", self.ann)
         request = {"enrollment": offer["enrollment"], "code": self.totp(offer["totpSecret"])}
-        self.assert_refused("code is", "LoginService/AddSecondFactor", self.ann, **request | {"code": "1"})
+        self.assert_refused("code is wrong.*new entry", "LoginService/AddSecondFactor", self.ann, **request | {"code": "1"})
         added = self.call("LoginService/AddSecondFactor", self.ann, **request)
         clock.advance(self.nodes, hours=65 / 3600)
         self.assertEqual(self.call("LoginService/AddSecondFactor", self.ann, **request), added)

@@ -175,10 +175,12 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
     {Verdict::login_expired, Code::failed_precondition, "LOGIN_EXPIRED", "",
      "This login has expired or was already used. Start again."},
     {Verdict::wrong_code, Code::invalid_argument, "WRONG_CODE", "code",
-     "The code is wrong. Check the clock of the device with your authenticator app. Each recovery code works "
-     "only once."},
+     "The code is wrong, has expired, or is a recovery code that was already used. Enter the current code "
+     "from your authenticator app, or an unused recovery code. If the app's codes keep failing, check the "
+     "clock of its device."},
     {Verdict::code_already_used, Code::invalid_argument, "CODE_ALREADY_USED", "code",
-     "This code was already used. Wait for the next one."},
+     "This code was already used, and each code works only once. Wait until your authenticator app shows a "
+     "new code, and then enter that code."},
     {Verdict::too_many_wrong_codes, Code::failed_precondition, "TOO_MANY_WRONG_CODES", "code",
      "Too many wrong codes. Use a passkey or a recovery code, or wait. The wait starts at one minute, and "
      "doubles with each further wrong code."},

@@ -192,7 +192,8 @@ base::Result<Password> read_password(PasswordSource source, const std::string& p
 base::Result<std::string> read_code(PasswordSource source, const std::string& prompt) {
   auto line = read_secret_line(source, prompt, "one-time code");
   if (line && (line->empty() || !base::is_utf8(*line))) {
-    return std::unexpected(usage_error("the one-time code is empty or is not UTF-8 text"));
+    return std::unexpected(
+        usage_error(line->empty() ? "no one-time code was given" : "the one-time code is not UTF-8 text"));
   }
   return line;
 }

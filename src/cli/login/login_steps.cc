@@ -31,11 +31,14 @@ StepResult<Response> response_or_report(const CliContext& context,
 }
 
 // Reads a code, and sends it in `request`. On a terminal, the user may correct a wrong code.
+// If no code can be read, `advice` is appended to the error.
 template <class Response>
-StepResult<Response> send_with_code(CliContext& context, auto request, const std::string& prompt) {
+StepResult<Response> send_with_code(CliContext& context, auto request, const std::string& prompt,
+                                    const std::string& advice) {
   for (int attempt = 1;; ++attempt) {
-    const auto code = read_code(context.password_source(), prompt);
+    auto code = read_code(context.password_source(), prompt);
     if (!code) {
+      code.error().message += "; " + advice;
       return std::unexpected(context.fail(code.error()));
     }
     request.set_code(*code);
@@ -108,7 +111,8 @@ StepResult<v1::AddSecondFactorResponse> set_up_authenticator_app(CliContext& con
   auto added = send_with_code<v1::AddSecondFactorResponse>(
       context, request,
       ticket.empty() ? "Code from the app (hidden): "
-                     : "This chat requires a second factor. Code from the app (hidden): ");
+                     : "This chat requires a second factor. Code from the app (hidden): ",
+      "a code from the authenticator app is needed to confirm that the app works");
   if (!added && added.error() == ExitCode::refused && !context.json()) {
     print_diagnostic(
         "the authenticator app was not set up; delete the new entry from the app, because the next attempt "
@@ -135,7 +139,12 @@ StepResult<v1::NewSession> complete_pending_login(CliContext& context, const v1:
   const auto completed = send_with_code<v1::CompleteLoginResponse>(
       context, request,
       pending.has_totp() ? "Code from your authenticator app, or a recovery code: "
-                         : "Recovery code (to use your passkey, run parley login --browser): ");
+                         : "Recovery code (to use your passkey, run parley login --browser): ",
+      fmt::format(
+          "this account has a second factor, so run the command again and give {}{}",
+          pending.has_totp() ? "a code from your authenticator app or a recovery code" : "a recovery code",
+          context.password_source() == PasswordSource::standard_input ? " on the line after the password"
+                                                                      : ""));
   if (!completed) {
     return std::unexpected(completed.error());
   }

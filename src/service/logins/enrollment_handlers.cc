@@ -165,7 +165,12 @@ void propose_factor_if_current(const AddFactorCall& call, chat::AddSecondFactor 
   if (command.factor.kind == chat::FactorKind::totp) {
     const auto step = match_current_totp(enrollment.totp_secret(), call->request().code());
     if (!step) {
-      refuse_unless_already_added(call, command, chat::error_of(chat::Verdict::wrong_code));
+      // The usual message suggests a recovery code, which cannot confirm a new app.
+      base::Error error = chat::error_of(chat::Verdict::wrong_code);
+      error.message =
+          "The code is wrong or has expired. Enter the current code of the new entry in your authenticator "
+          "app. If that fails too, check the clock of the app's device.";
+      refuse_unless_already_added(call, command, error);
       return;
     }
     command.factor.counter = *step;
