@@ -74,7 +74,13 @@ void check_majority_without_self(const RestartSituation& situation, std::size_t 
   if (reliable < needed) {
     const char* const consequence = voters == 2 ? "the chat might not resume when this node is back"
                                                 : "the other voters would have no majority without this node";
-    obstacles.push_back(fmt::format("{}, so {}", fmt::join(weaknesses, ", and "), consequence));
+    if (weaknesses.size() == 1) {
+      obstacles.push_back(fmt::format("{}, so {}", weaknesses.front(), consequence));
+    } else {
+      // Each obstacle is printed as one line, and all weaknesses together can be too long for a line.
+      obstacles.insert(obstacles.end(), weaknesses.begin(), weaknesses.end());
+      obstacles.push_back(fmt::format("because of these nodes, {}", consequence));
+    }
   }
 }
 

@@ -40,7 +40,7 @@ TEST(RestartCheck, NeedsAMajorityWithoutThisNode) {
     EXPECT_THAT(obstacles_in(situation), IsEmpty()) << voters;
     EXPECT_FALSE(check_restart(situation).interrupts_chat);
     situation.nodes.at(1).report.reset();
-    EXPECT_THAT(obstacles_in(situation), ElementsAre(HasSubstr("node 2 does not respond"))) << voters;
+    EXPECT_THAT(obstacles_in(situation), testing::Contains(HasSubstr("node 2 does not respond"))) << voters;
   }
 }
 
@@ -57,6 +57,14 @@ TEST(RestartCheck, DoesNotRelyOnAWeakPeer) {
     report_of(situation, 3) = report;
     EXPECT_THAT(obstacles_in(situation), ElementsAre(HasSubstr("node 3 " + expected)));
   }
+}
+
+TEST(RestartCheck, ListsSeveralWeakPeersSeparately) {
+  RestartSituation situation = healthy_cluster(3);
+  situation.nodes.at(1).report.reset();
+  report_of(situation, 3).is_writable = false;
+  EXPECT_THAT(obstacles_in(situation), ElementsAre("node 2 does not respond", "node 3 does not accept writes",
+                                                   HasSubstr("would have no majority")));
 }
 
 TEST(RestartCheck, IgnoresASmallLagAndTheNodesOwnTrouble) {

@@ -167,12 +167,18 @@ void warn_about_silent_voters(const CliContext& context, const std::string& data
   }
 }
 
-// Returns what the command is waiting for, or an empty string if the wait is over.
+// Returns the lines that say what the command is waiting for, or an empty string if the wait is over. The
+// result is safe to print on a terminal.
 std::string reason_to_wait(const base::Result<RestartAnswer>& answer) {
-  if (answer) {
-    return fmt::to_string(fmt::join(answer->verdict.obstacles, "; "));
+  if (!answer) {
+    return exit_code_of(answer.error()) == ExitCode::unavailable ? base::escape_line(answer.error().message)
+                                                                 : "";
   }
-  return exit_code_of(answer.error()) == ExitCode::unavailable ? answer.error().message : "";
+  std::string lines;
+  for (const std::string& obstacle : answer->verdict.obstacles) {
+    lines += (lines.empty() ? "" : "\n  ") + base::escape_line(obstacle);
+  }
+  return lines;
 }
 
 // Compares two reasons without their numbers, so that a shrinking lag is not announced again and again.
@@ -194,7 +200,7 @@ ExitCode run_may_restart(CliContext& context, const MayRestartArgs& args) {
       break;
     }
     if (!context.json() && !is_same_reason(std::exchange(announced, reason), reason)) {
-      progress.print_notice("waiting: " + base::escape_line(reason));
+      progress.print_notice("waiting: " + reason);
     }
     base::sleep_unless_stopped(kRestartPollInterval, stop);
     answer = ask_local_node(data, stop);
