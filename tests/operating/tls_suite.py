@@ -159,9 +159,12 @@ class Tls(ProgramTest):
         cluster.stop_node(2)
         cluster.flags[2] = []
         cluster.launch(2)
-        cluster.wait_for_log(1, "is listed as node 2, but it does not use TLS")
+        cluster.wait_for_log(1, "is listed as node 2, but it does not use TLS; either all nodes must use --tls, or none")
         cluster.wait_for_log(2, "start this node with --tls")
         self.assertFalse(cluster.is_ready(1))
+        cluster.stop_node(2)
+        self.assertIn("cannot connect; check that the node is running with --tls", self.parley(
+            "cluster", "join-tls", "third", f"127.0.0.1:{cluster.peer[2]}", self.parley("cluster", "code", "tls"), code=3))
 
     def test_join_token_is_valid_once_for_an_hour_and_sent_only_to_its_cluster(self) -> None:
         cluster, foreign = self.cluster(1, tls=True), self.cluster(1, "foreign", tls=True)

@@ -91,11 +91,13 @@ ExitCode join_tls(const CliContext& context, const TlsArgs& args) {
     if (fetched) {
       return *std::move(fetched);
     }
+    std::string message = base::to_string(args.peer) + ": " + fetched.error().message;
     if (fetched.error().kind == tls::Failure::Kind::disconnected) {
       failure = base::Code::unavailable;
-    }
-    std::string message = base::to_string(args.peer) + ": " + fetched.error().message;
-    if (fetched.error().kind == tls::Failure::Kind::not_tls) {
+      message +=
+          "; check that the node is running with --tls, that this is its --peer address, and that no "
+          "firewall blocks the port";
+    } else if (fetched.error().kind == tls::Failure::Kind::not_tls) {
       message +=
           "; use the --peer address of the node on whose machine you ran `parley cluster code`, and first "
           "restart that node with --tls if you have not yet done so";

@@ -85,7 +85,9 @@ void OutboundPeerConnection::continue_tls_handshake() {
     case tls::Handshake::failed:
       if (const tls::Failure& failure = *connecting_->tls()->failure();
           failure.kind != tls::Failure::Kind::disconnected) {
-        context_.warn_once(link_->describe_address(address_) + failure.message);
+        const char* const advice =
+            failure.kind == tls::Failure::Kind::not_tls ? "; either all nodes must use --tls, or none" : "";
+        context_.warn_once(link_->describe_address(address_) + failure.message + advice);
       }
       return end({});
   }

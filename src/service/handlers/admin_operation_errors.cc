@@ -72,12 +72,14 @@ ErrorTemplate template_for_add(AdminRefusal refusal) {
               "The cluster already has the maximum number of nodes. Remove a node first."};
     case AdminRefusal::wrong_node:
       return {Code::failed_precondition, "WRONG_NODE",
-              "The node at {1} is not a new node {0}: it has a different id, or already has data. Start it "
-              "with --id {0} and an empty --data folder."};
+              "The node at {1} cannot be added as node {0}: it has a different id, already has data, or uses "
+              "TLS although the cluster does not. Start it with --id {0} and an empty --data folder, and "
+              "with --tls only if the cluster uses TLS."};
     default:
       return {Code::unavailable, "NOT_REACHED",
               "Cannot reach a new node {0} at {1}. Start it there first, with --join and the peer address of "
-              "a member. If the cluster's CA is being rotated, wait until the rotation has finished."};
+              "a member, and with --tls if the cluster uses TLS. If the cluster's CA is being rotated, wait "
+              "until the rotation has finished."};
   }
 }
 
