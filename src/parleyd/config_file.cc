@@ -23,6 +23,8 @@ enum class Kind : std::uint8_t { text, number, text_or_number, boolean };
 struct Key {
   std::string_view name;
   Kind kind;
+  std::string_view example =
+      {};  // Shown in errors, for an address that is easily mistaken for a port number.
 };
 
 constexpr Key kKeys[] = {
@@ -38,12 +40,12 @@ constexpr Key kKeys[] = {
     {"backup-to", Kind::text},
     {"certificate", Kind::text},
     {"certificate-key", Kind::text},
-    {"client", Kind::text},
+    {"client", Kind::text, "127.0.0.1:7700"},
     {"cluster", Kind::text},
     {"data", Kind::text},
     {"file-cache", Kind::text_or_number},
     {"file-store", Kind::text},
-    {"http", Kind::text},
+    {"http", Kind::text, "127.0.0.1:8080"},
     {"id", Kind::number},
     {"insecure", Kind::boolean},
     {"join", Kind::text},
@@ -51,7 +53,7 @@ constexpr Key kKeys[] = {
     {"outgoing-allow", Kind::text},
     {"outgoing-ca", Kind::text},
     {"outgoing-proxy", Kind::text},
-    {"peer", Kind::text},
+    {"peer", Kind::text, "127.0.0.1:7701"},
     {"priority", Kind::number},
     {"proxies", Kind::text},
     {"push-contact", Kind::text},
@@ -124,7 +126,8 @@ std::string type_error_message(const Key& key) {
   const std::string name = quoted(key.name);
   switch (key.kind) {
     case Kind::text:
-      return name + " must be a string in quotes";
+      return name + " must be a string in quotes" +
+             (key.example.empty() ? "" : ", such as " + quoted(key.example));
     case Kind::number:
       return name + " must be a number, such as 2";
     case Kind::text_or_number:

@@ -104,6 +104,7 @@ TEST_F(ConfigFile, SyntaxErrorReportsTheLineAndHowToFixIt) {
   const std::pair<const char*, const char*> cases[] = {
       {"data = /var/lib/parley", "\"data\" must be a string in quotes"},
       {"client = 127.0.0.1:7700", "\"client\" must be a string in quotes"},
+      {"http = 8080", R"("http" must be a string in quotes, such as "127.0.0.1:8080")"},
       {"client = “127.0.0.1:7700”", "use plain quotes"},
       {"client: \"127.0.0.1:7700\"", "KEY = VALUE"},
       {"client 127.0.0.1:7700", "KEY = VALUE"},
