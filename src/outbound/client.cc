@@ -35,6 +35,11 @@ struct Client::State {
       auto addresses = look_up_name(options.lookup ? options.lookup : base::HostResolver::system_lookup,
                                     destination->host, deadline, stop);
       if (!addresses) {
+        if (!options.proxy.empty() && addresses.error().kind != FailureKind::cancelled) {
+          addresses.error().message +=
+              "; even with a proxy, this machine must look up the name to check that the address is public, "
+              "so give the machine a DNS server or add the name to /etc/hosts";
+        }
         return std::unexpected(addresses.error());
       }
       destination->addresses = *std::move(addresses);

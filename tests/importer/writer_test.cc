@@ -369,6 +369,13 @@ TEST_F(Download, FailureStopsTheImportAndTheNextRunFetchesTheFileOnce) {
   }
 }
 
+TEST_F(Download, RefusedAddressIsExplainedWithoutTheSettingsOfANode) {
+  slack.response = std::unexpected(
+      outbound::Failure{outbound::FailureKind::address_refused, "use the setting outgoing-allow"});
+  EXPECT_THAT(run(), ::testing::AllOf(HasSubstr("only from public addresses"),
+                                      ::testing::Not(HasSubstr("outgoing-allow"))));
+}
+
 TEST_F(Download, FileThatSlackHasDeletedBecomesANote) {
   slack.response = outbound::Response{.status = 404};
   ASSERT_EQ(run(), "");

@@ -192,6 +192,14 @@ TEST_F(OutboundClient, FailureDoesNotQuoteAMalformedProxyUrl) {
   EXPECT_FALSE(result.error().message.contains("hunter2"));
 }
 
+TEST_F(OutboundClient, FailedLookupExplainsWhyTheProxyDoesNotMakeIt) {
+  ClientOptions with_proxy = options(nullptr, {});
+  with_proxy.proxy = "http://127.0.0.1:" + server_.port();
+  const auto result = Client(with_proxy).send(secure(), {});
+  ASSERT_FALSE(result);
+  EXPECT_THAT(result.error().message, ::testing::HasSubstr("even with a proxy"));
+}
+
 TEST_F(OutboundClient, AsksNamedProxyForTheCheckedAddressInsteadOfTheName) {
   ClientOptions with_proxy = options("127.0.0.1");
   with_proxy.proxy = "http://127.0.0.1:" + server_.port();

@@ -122,6 +122,12 @@ Result<std::optional<std::string>> FileCopier::download(const File& file) {
   for (int attempt = 1; attempt < kAttempts && is_temporary_failure(response); ++attempt) {
     response = sender_.send(request, {});
   }
+  if (!response && response.error().kind == outbound::FailureKind::address_refused) {
+    // The usual message recommends a setting of the nodes, which does not apply to an import.
+    return std::unexpected(
+        "this machine resolves the name of Slack's server to a private or special address, but the import "
+        "downloads only from public addresses; check this machine's DNS server and /etc/hosts");
+  }
   if (!response) {
     return std::unexpected(response.error().message);
   }
