@@ -64,6 +64,7 @@ class RoundTrip(ProgramTest):
                                        for options in (["--dry-run"], [], []))
         self.assertEqual(predicted, actual | {"dryRun": True, "nextSteps": []})
         self.assertEqual((set(repeated["counts"].values()), repeated["alreadyImported"]), ({0}, {"people": 6, "messages": 13}))
+        self.assertEqual(repeated["changed"], [])
         self.parley("cluster", "verify", "--data", follower)
         self.parley("cluster", "export", "second", "--data", follower, "--require-majority")
         self.assertEqual(conversations_without_ids(self.folder / "second"), conversations_without_ids(self.folder / "first"))
@@ -102,11 +103,17 @@ class OneNode(ProgramTest):
         self.assertIn("no user with that name", self.run_import(SLACK, "--link", "anne=ann", code=1))
         self.assertIn("no account named bob", self.run_import(SLACK, "--link", "björn=bob", code=1))
         self.assertEqual(self.account_names(), ["ann"])
-        self.run_import(SLACK, "--link", " @Ann")
+        self.assertIn("users ann, björn share the account ann", self.run_import(SLACK, "--dry-run", "--link", "ann", "--link", "björn=ann"))
+        self.assertNotIn("share the account", self.run_import(SLACK, "--link", " @Ann"))
         self.run_import(SLACK)
         self.assertEqual(self.account_names(), ["ann", "bjorn"])
         self.assertIn("linked imported person", self.admin("audit"))
         self.assertIn("gave that user the account bjorn", self.run_import(SLACK, "--link", "björn=ann", code=1))
+
+        # Reading this export always changes a message, because the message has a control character.
+        later = SLACK | {"küche/2024-01-02.json": json.dumps([{"user": "U1", "ts": "1704200000.000100", "text": "a\ab"}]).encode()}
+        self.assertRegex(self.run_import(later), "may include some .*\n\nChanged:\n  Messages from which control")
+        self.assertIn("Changed:\n  Nothing\n", self.run_import(later))
 
     def test_operator_must_decide_about_messages_that_would_expire(self):
         self.admin("retention", "30", "--yes")

@@ -95,6 +95,14 @@ class ImportRun {
     if (const auto valid = accounts_.check_links(); !valid) {
       return import_refused(base::Code::invalid_argument, "BAD_LINK", valid.error());
     }
+    for (const auto& [account, people] : accounts_.shared_accounts()) {
+      summary_.next_steps.push_back(
+          fmt::format("Warning: because of --link, the export's users {} share the account {}, which gets "
+                      "all their messages and private conversations. If they are not the same person, {}.",
+                      fmt::join(people, ", "), account,
+                      summary_.is_dry_run ? "correct --link before you import"
+                                          : "restore a backup from before the import"));
+    }
     // A person in the export may have the name of an existing account. The operator must decide before the
     // import whether that account is the same person's, because two accounts cannot be merged later.
     if (const auto names = accounts_.ambiguous_names(); !names.empty() && !options_.renames_taken) {

@@ -100,6 +100,17 @@ std::vector<std::string> Accounts::ambiguous_names() const {
   return names;
 }
 
+std::map<std::string, std::vector<std::string>> Accounts::shared_accounts() const {
+  std::map<std::string, std::vector<std::string>> people_by_account;
+  for (const auto& [name, account] : matched_) {
+    if (std::ranges::any_of(linked_, [id = account.id](const auto& link) { return link.second == id; })) {
+      people_by_account[account.name].push_back(name);
+    }
+  }
+  std::erase_if(people_by_account, [](const auto& entry) { return entry.second.size() < 2; });
+  return people_by_account;
+}
+
 Status Accounts::write(const Directory& directory, Counts& counts, Report& report) {
   for (const Person& person : directory.people()) {
     const auto id = write_person(person, counts, report);

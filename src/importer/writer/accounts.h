@@ -39,6 +39,9 @@ class Accounts {
   // account. Leaves out bots and people with Role::unlisted. Also leaves out a name if the existing account
   // with that name belongs to another person of the export.
   [[nodiscard]] std::vector<std::string> ambiguous_names() const;
+  // Returns the accounts that this import links to a person, and that then belong to several people of the
+  // export. Maps each account's name to the names of those people.
+  [[nodiscard]] std::map<std::string, std::vector<std::string>> shared_accounts() const;
 
   // Creates or links an account for each person who has none from an earlier import. id_of(), ids_of(),
   // is_deleted(), is_erased() and mentioned_in() may be called only afterwards.
