@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
@@ -15,6 +16,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/limits.h"
 #include "tests/process/support/cluster.h"
 #include "tests/process/support/send_workload.h"
 #include "tests/support/wait_until.h"
@@ -71,9 +73,18 @@ TEST(SafetySuite, J01_BootstrapWaitsForMissingNodeAndNamesIt) {
   cluster.start(1);
   cluster.start(2);
   ASSERT_TRUE(wait_until([&] { return cluster.log(1).contains("waiting for node 3"); })) << cluster.log(1);
+  const std::chrono::milliseconds no_leader_timeout(base::kNoLeaderTimeout_ms);
+  std::this_thread::sleep_for(no_leader_timeout);
   EXPECT_FALSE(cluster.log(1).contains(" leads")) << cluster.log(1);
+  const auto started_at = std::chrono::steady_clock::now();
   cluster.start(3);
   cluster.wait_for_leader();
+  // The wait for node 3 must not count as time without a leader. On a busy machine, however, the election
+  // itself can take long enough to deserve the warning.
+  const std::string log = cluster.log(1);
+  if (std::chrono::steady_clock::now() - started_at < no_leader_timeout) {
+    EXPECT_FALSE(log.contains("a majority of the nodes cannot be reached")) << log;
+  }
 }
 
 // J1: nodes with different --cluster lists refuse each other, and both sides log which node has which list.

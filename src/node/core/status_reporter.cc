@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/limits.h"
 #include "raft/membership.h"
 
 namespace parley::node {
@@ -37,6 +38,9 @@ std::vector<raft::Member> learners_and_demoted_voters(const raft::Configuration&
 
 void StatusReporter::publish(SteadyTime now) {
   next_publish_ = now + kStatusPublishInterval;
+  if (!sources_.bootstrap.bootstrapper().problem().empty()) {
+    first_leader_due_ = now + std::chrono::milliseconds(base::kNoLeaderTimeout_ms);
+  }
   if (const auto& configuration = sources_.log.core().configuration();
       configuration != published_configuration_) {
     published_configuration_ = configuration;
@@ -85,7 +89,7 @@ std::string StatusReporter::trouble(SteadyTime now) const {
       !reason.empty() && !sources_.health.is_stopping) {
     return std::string(reason);
   }
-  if (sources_.writes.is_leaderless(now)) {
+  if (sources_.writes.is_leaderless(now) && now >= first_leader_due_) {
     if (std::string reason = sources_.bootstrap.bootstrapper().rejection_message(); !reason.empty()) {
       return reason;
     }

@@ -64,6 +64,10 @@ class StatusReporter {
   const raft::Member self_;
   CorePorts& ports_;
   SteadyTime next_publish_;
+  // The time that a node spends waiting for its cluster to be bootstrapped does not count as time without a
+  // leader, because no election can begin before then. So a missing leader is reported only from this time
+  // on.
+  SteadyTime first_leader_due_;
   raft::Configuration published_configuration_;
   std::uint64_t configuration_changes_ = 0;
 };
