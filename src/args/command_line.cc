@@ -81,6 +81,7 @@ class CommandLineParser {
         seen_double_dash_ = seen_double_dash_ || word == "--";
       } else if (word == "--") {
         seen_double_dash_ = true;
+        result_.has_double_dash = true;
       } else if (const bool is_help = is_help_option(syntax_, word); is_help || is_version_option(word)) {
         if (text_has_begun()) {
           reject_word(word);
@@ -125,7 +126,6 @@ class CommandLineParser {
     check_missing_words();
     result_.action = has_error() ? ParseAction::error : ParseAction::run;
     result_.path = path_;
-    result_.has_double_dash = seen_double_dash_;
     return result_;
   }
 

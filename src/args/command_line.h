@@ -45,7 +45,7 @@ struct ParsedCommandLine {
   std::map<std::string, std::string> option_values;
   std::map<std::string, std::size_t> option_counts;  // How often each given option or flag appears.
   std::vector<std::string> unexpected_words;         // Unknown options and surplus arguments.
-  bool has_double_dash = false;
+  bool has_double_dash = false;  // True if a "--" ended the options before any free text began.
 
   // True if the option or flag with this name, such as "--seed", was given.
   [[nodiscard]] bool has(const std::string& option) const { return option_counts.contains(option); }

@@ -93,14 +93,15 @@ class TeamCommands(unittest.TestCase):
         self.assertEqual(bob.activity(), [("REPLY", reply), ("MENTION", mention)])
         self.assertRegex(bob.run("activity"), rf"^reply +unread +\[{reply}\].*\nmention +unread +\[{mention}\].*{re.escape(ESCAPED)}\n$")
         retry = request_id()
-        bob.run("activity", "--mark-read", mention, "--request-id", retry)
+        self.assertRegex(bob.run("activity", "--mark-read", f"{mention},999999", "--request-id", retry),
+                         rf"^marked as read: {mention}\nnot marked, .*: 999999; .*\n$")
         self.assertEqual(bob.activity("--unread"), [("REPLY", reply)])
         self.assertEqual(bob.run("activity", "--mark-read", "all"), "marked all activity as read\n")
         self.assertEqual(bob.activity("--unread"), [])
 
         bob.run("room", "read", room)
         bob.run("mark-unread", mention)
-        bob.run("activity", "--mark-read", mention, "--request-id", retry)
+        bob.run("activity", "--mark-read", f"{mention},999999", "--request-id", retry)
         self.assertEqual(bob.activity("--unread"), [("MENTION", mention)], "a retry must not mark the item again")
         self.assertEqual(bob.ids("history", room, "--unread"), [mention, reply])
 
@@ -189,6 +190,10 @@ class TeamCommands(unittest.TestCase):
         names = re.findall(r"(?m)^(.+?) +\d members, group", ann.run("rooms", "--joined"))
         self.assertCountEqual([ann.ids("history", name) for name in names], [[with_deleted_account], [with_new_account]])
 
+    def test_option_after_a_double_dash_is_sent_without_a_warning(self):
+        self.ann.run("send", self.room, "--", "try", "--thread", 1)
+        self.assertEqual(self.ann.errors, "")
+
     def test_everyday_mistakes_are_explained(self):
         ann, bob, admin, room = self.ann, self.bob, self.admin, self.room
         ann.run("group", bob.name, admin.name)
@@ -200,6 +205,10 @@ class TeamCommands(unittest.TestCase):
                 (ann, ("history", "erased-1"), 1, "inbox lists the messages from deleted accounts"),
                 (ann, ("send", room, "hi", "--thread", 1), 0, "--thread was sent as part of the text"),
                 (ann, ("send", room, "--file", __file__, "see", "--reply-to", 1), 0, "--reply-to was sent as part of the text"),
+                (ann, ("send", room, "so", "--", "yes", "--thread", 1), 0, "--thread was sent as part of the text"),
+                (admin, ("admin", "limits", "--file", "2GB"), 1, "--file must be at most 1 GiB"),
+                (admin, ("admin", "login-policy", "--max-session-hours", "7d"), 2, "hours from 1 to 8760, or off"),
+                (admin, ("admin", "push", "--failures"), 0, "no failed pushes"),
                 (admin, ("admin", "erase", bob.name, "--keep-messages"), 2, f"the existing account {bob.name}"),
                 (ann, ("leave", f"{bob.name},nobody"), 1, "nobody: Account does not exist"),
                 (bob, ("leave", f"{ann.name},outsider-bot"), 1, "not in a group with exactly these users"),

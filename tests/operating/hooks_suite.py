@@ -158,7 +158,7 @@ class Outgoing(HookTest):
         old_call = self.receiver.wait_for("/healthy", second)
 
         wait_until(lambda: [hook["id"] for hook in self.cli_rows("admin", "hook", "list") if not hook["enabled"]] == [gone], "410 disables the hook")
-        self.assertRegex(self.cli("admin", "audit"), rf"\(cluster\) +hook gone: gone-bot \(hook {gone}\)")
+        self.assertRegex(self.cli("admin", "audit"), rf"\(cluster\) +disabled hook after HTTP 410: gone-bot \(hook {gone}\)")
         deliveries = wait_until(lambda: self.cli("admin", "hook", "deliveries", broken), "the failure is listed")
         self.assertRegex(deliveries, rf"failed  node 1, \d+ ms, message \[{first}\], HTTP 503: ")
         self.assertNotIn("internal details", deliveries)

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "base/limits.h"
 #include "base/text/trim_and_split.h"
@@ -47,18 +48,48 @@ ExitCode mark_all_activity_read(RpcHelper& rpc, const ActivityArgs& args) {
   }
 }
 
-// Prints a warning for each of `ids` that starts a thread with unread replies. The activity list shows a
-// thread under its first message's id, but passing that id to MarkActivityRead does not mark the replies.
-void warn_about_unread_threads(CliContext& context, const std::vector<std::uint64_t>& ids) {
+// Returns the first page of the caller's unread activity items, or nullopt if the page cannot be read
+// quickly.
+std::optional<v1::ListActivityResponse> read_unread_activity(CliContext& context) {
   v1::ListActivityRequest request;
   request.set_unread_only(true);
   request.set_page_size(base::kMaxPageSize);
-  const auto page =
-      context.client().read<v1::ListActivityResponse>(request, {.timeout = std::chrono::seconds(2)});
-  if (!page) {
+  const auto timeout = std::min(context.timeout(), std::chrono::milliseconds(2'000));
+  auto page = context.client().read<v1::ListActivityResponse>(request, {.timeout = timeout});
+  return page ? std::optional(*std::move(page)) : std::nullopt;
+}
+
+// Prints which of `ids` were marked as read. MarkActivityRead silently ignores an id without an item, so this
+// function compares the ids with the items that were `unread` before the call.
+void print_marked_items(const std::vector<std::uint64_t>& ids,
+                        const std::optional<v1::ListActivityResponse>& unread) {
+  if (!unread || !unread->next_page_token().empty()) {
+    print_line("marked as read any mentions and replies with these ids: " + id_list(ids));
     return;
   }
-  for (const v1::ActivityItem& item : page->items()) {
+  std::vector<std::uint64_t> marked;
+  std::vector<std::uint64_t> ignored;
+  for (const std::uint64_t id : ids) {
+    const bool was_unread = std::ranges::any_of(unread->items(), [id](const v1::ActivityItem& item) {
+      return item.kind() != v1::ACTIVITY_KIND_THREAD && item.message().id() == id;
+    });
+    (was_unread ? marked : ignored).push_back(id);
+  }
+  if (!marked.empty()) {
+    print_line("marked as read: " + id_list(marked));
+  }
+  if (!ignored.empty()) {
+    print_line(fmt::format(
+        "not marked, because you have no such unread mention or reply: {}; see parley activity --unread",
+        id_list(ignored)));
+  }
+}
+
+// Prints a warning for each of `ids` that starts a thread with unread replies. The activity list shows a
+// thread under its first message's id, but passing that id to MarkActivityRead does not mark the replies.
+void warn_about_unread_threads(const CliContext& context, const std::vector<std::uint64_t>& ids,
+                               const v1::ListActivityResponse& unread) {
+  for (const v1::ActivityItem& item : unread.items()) {
     if (item.kind() == v1::ACTIVITY_KIND_THREAD && std::ranges::count(ids, item.message().id()) != 0) {
       print_warning(
           "THREAD_STILL_UNREAD",
@@ -73,10 +104,11 @@ ExitCode mark_listed_activity_read(RpcHelper& rpc, const ActivityArgs& args) {
   v1::MarkActivityReadRequest request;
   request.mutable_message_ids()->Add(args.ids_to_mark.begin(), args.ids_to_mark.end());
   request.set_request_id(args.request_id);
-  const ExitCode code =
-      rpc.write<v1::MarkActivityReadResponse>(request, "marked as read: " + id_list(args.ids_to_mark));
-  if (code == ExitCode::done) {
-    warn_about_unread_threads(rpc.context(), args.ids_to_mark);
+  const auto unread = read_unread_activity(rpc.context());
+  const ExitCode code = rpc.write<v1::MarkActivityReadResponse>(
+      request, [&](const v1::MarkActivityReadResponse&) { print_marked_items(args.ids_to_mark, unread); });
+  if (code == ExitCode::done && unread) {
+    warn_about_unread_threads(rpc.context(), args.ids_to_mark, *unread);
   }
   return code;
 }

@@ -194,7 +194,9 @@ bool is_token_action(v1::Action action) {
 
 std::string audit_line(const v1::AuditEntry& entry) {
   const bool is_failed_login = entry.action() == v1::ACTION_WRONG_PASSWORD;
-  std::string action = enumerator_to_words(v1::Action_Name(entry.action()));
+  std::string action = entry.action() == v1::ACTION_HOOK_GONE
+                           ? "disabled hook after HTTP 410"
+                           : enumerator_to_words(v1::Action_Name(entry.action()));
   if (is_failed_login || (entry.subject_id() != 0 && entry.subject_id() != entry.actor_id())) {
     action += ": " + escaped_or(entry.subject(), "an unknown name");
   }
@@ -450,9 +452,17 @@ ExitCode show_or_set_file_limits(RpcHelper& rpc, const AdminArgs& args) {
       return bytes ? fmt::format("; {}: {}", label, base::format_size(*bytes)) : "";
     };
     request.set_request_id(args.request_id);
-    return rpc.write<v1::SetFileLimitsResponse>(request, "saved" + format_limit("file", args.file_bytes) +
-                                                             format_limit("account", args.account_bytes) +
-                                                             format_limit("cluster", args.cluster_bytes));
+    auto outcome = rpc.write_silently<v1::SetFileLimitsResponse>(request);
+    if (base::Error* const error = find_refusal(outcome, "INVALID_VALUE");
+        error != nullptr && error->field.ends_with("_bytes")) {
+      // Name the option, such as --file, instead of the request's field, such as file_bytes.
+      error->message =
+          fmt::format("--{} must be {}", error->field.substr(0, error->field.find('_')), error->limit);
+    }
+    return rpc.context().finish_write(outcome, [&](const v1::SetFileLimitsResponse&) {
+      print_line("saved" + format_limit("file", args.file_bytes) +
+                 format_limit("account", args.account_bytes) + format_limit("cluster", args.cluster_bytes));
+    });
   }
   const auto current = rpc.read<v1::GetFileLimitsResponse>(v1::GetFileLimitsRequest());
   if (!current) {

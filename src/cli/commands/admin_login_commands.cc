@@ -2,6 +2,7 @@
 // reset-second-factor`.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 
@@ -40,9 +41,14 @@ struct AdminLoginArgs {
 
 // Accepts a number of hours from `min` to `max`. If `min` is 0, also accepts "off" for 0.
 ValueParser hours_into(std::optional<std::uint32_t>& into, std::uint32_t min, std::uint32_t max) {
-  return [&into, min, max](const std::string& value) {
+  return [&into, min, max](const std::string& value) -> ParseStatus {
     const auto store = [&into](std::uint64_t hours) { into = static_cast<std::uint32_t>(hours); };
-    return args::whole_number(min, max, store)(min == 0 && value == "off" ? "0" : value);
+    if (args::whole_number(min, max, store)(min == 0 && value == "off" ? "0" : value)) {
+      return {};
+    }
+    return std::unexpected(fmt::format("expected a whole number of hours from {} to {}{}, but got \"{}\"",
+                                       std::max(min, 1U), max, min == 0 ? ", or off for no limit" : "",
+                                       value));
   };
 }
 

@@ -228,7 +228,7 @@ ExitCode list_hook_deliveries(RpcHelper& rpc, const HookArgs& args) {
   if (!response) {
     return response.error();
   }
-  print_deliveries(*response, rpc.context().json());
+  print_deliveries(*response, "posts or calls of this hook", rpc.context().json());
   return ExitCode::done;
 }
 

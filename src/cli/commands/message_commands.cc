@@ -90,7 +90,9 @@ ExitCode send_request(CliContext& context, const SendOptions& options,
     print_line(fmt::format(
         "sent [{}] to {}", response.message().id(),
         base::escape_line(request.room_id() == 0 ? response.message().recipient() : options.recipient)));
-    warn_about_option_in_text(options.words);
+    if (!context.has_double_dash()) {
+      warn_about_option_in_text(options.words);
+    }
   });
   if (const auto* const done = std::get_if<client::Done<v1::SendMessageResponse>>(&outcome)) {
     // Warn about mentions that notified nobody. The message is already sent, so a signal such as Ctrl-C only

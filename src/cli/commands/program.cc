@@ -269,6 +269,7 @@ ExitCode run(int argc, char** argv) {
     case args::ParseAction::run:
       break;
   }
+  settings.has_double_dash = parsed.has_double_dash;
   auto context = CliContext::open(settings, profile_use(parsed));
   if (!context) {
     print_error(context.error(), settings.json);

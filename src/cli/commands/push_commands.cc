@@ -32,7 +32,7 @@ ExitCode list_failed_pushes(RpcHelper& rpc) {
   if (!response) {
     return response.error();
   }
-  print_deliveries(*response, rpc.context().json());
+  print_deliveries(*response, "failed pushes", rpc.context().json());
   return ExitCode::done;
 }
 

@@ -32,7 +32,8 @@ struct Settings {
   bool is_timeout_given = false;
   bool json = false;
   bool password_stdin = false;
-  std::optional<bool> tls;  // If empty, the profile's setting applies.
+  bool has_double_dash = false;  // See args::ParsedCommandLine::has_double_dash.
+  std::optional<bool> tls;       // If empty, the profile's setting applies.
   std::string ca_file;
 };
 
@@ -52,6 +53,7 @@ class CliContext {
   [[nodiscard]] bool json() const { return settings_.json; }
   [[nodiscard]] std::chrono::milliseconds timeout() const;
   [[nodiscard]] bool is_timeout_given() const { return settings_.is_timeout_given; }
+  [[nodiscard]] bool has_double_dash() const { return settings_.has_double_dash; }
   [[nodiscard]] PasswordSource password_source() const;
   [[nodiscard]] const Profile& profile() const { return profile_; }
   // Returns the servers from the command line, or else from the profile, or else the default server.

@@ -93,7 +93,11 @@ std::string format_rate_limit(const v1::RateLimit& limit) {
                      limit.burst() != 0 ? limit.burst() : limit.per_minute());
 }
 
-void print_deliveries(const v1::ListDeliveriesResponse& response, bool as_json) {
+void print_deliveries(const v1::ListDeliveriesResponse& response, std::string_view subject, bool as_json) {
+  if (response.deliveries().empty() && !as_json) {
+    print_diagnostic(
+        fmt::format("no {} are recorded; a node keeps these records only until it restarts", subject));
+  }
   for (const v1::Delivery& delivery : response.deliveries()) {
     print_line(as_json ? to_json(delivery) : format_delivery(delivery));
   }
