@@ -23,8 +23,8 @@ enum class Kind : std::uint8_t { text, number, text_or_number, boolean };
 struct Key {
   std::string_view name;
   Kind kind;
-  std::string_view example =
-      {};  // Shown in errors, for an address that is easily mistaken for a port number.
+  // A value to show in errors. It is set for the addresses, for which a bare port number is a likely mistake.
+  std::string_view example;
 };
 
 constexpr Key kKeys[] = {

@@ -74,8 +74,8 @@ TEST(SafetySuite, J01_BootstrapWaitsForMissingNodeAndNamesIt) {
   cluster.start(2);
   ASSERT_TRUE(wait_until([&] { return cluster.log(1).contains("waiting for node 3"); })) << cluster.log(1);
   const std::chrono::milliseconds no_leader_timeout(base::kNoLeaderTimeout_ms);
-  std::this_thread::sleep_for(no_leader_timeout);
-  EXPECT_FALSE(cluster.log(1).contains(" leads")) << cluster.log(1);
+  EXPECT_FALSE(wait_until([&] { return cluster.log(1).contains(" leads"); }, no_leader_timeout))
+      << cluster.log(1);
   const auto started_at = std::chrono::steady_clock::now();
   cluster.start(3);
   cluster.wait_for_leader();
