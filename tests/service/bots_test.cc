@@ -82,7 +82,7 @@ TEST_F(Bots, RotatingOrRevokingATokenEndsTheOldSecret) {
 
   call<v1::RevokeBotTokenResponse>(ann_, token_fields);
   EXPECT_EQ(refusal(rotated, "SendMessage", send).reason, "SESSION_ENDED");
-  EXPECT_TRUE(refusal(rotated, "SendMessage", send).message.contains("For a bot, ask an admin"));
+  EXPECT_TRUE(refusal(rotated, "SendMessage", send).message.contains("its token was revoked or replaced"));
   const auto audit = call<v1::ListAuditLogResponse>(ann_);
   ASSERT_GT(audit.entries_size(), 0);
   EXPECT_EQ(audit.entries(0).action(), v1::ACTION_REVOKED_TOKEN);

@@ -12,9 +12,8 @@ Error wrong_name_or_password() {
 
 Error session_ended() {
   return refused(Code::unauthenticated, "SESSION_ENDED",
-                 "The session has ended, or the bot's token was revoked or replaced, or the bot is disabled. "
-                 "If you are a "
-                 "person, log in again. For a bot, ask an admin for a working token.");
+                 "The session has ended. Log in again. For a bot, this means that its token was revoked or "
+                 "replaced, or that the bot is disabled.");
 }
 
 Error account_not_found(std::string_view field) {

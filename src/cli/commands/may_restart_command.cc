@@ -110,7 +110,12 @@ std::optional<base::Result<RestartAnswer>> ask_local_node(const std::string& dat
         fmt::format("the node with its data in {} is starting or stopping, or has no admin socket", data)));
   }
   const client::AdminCallOptions call{.timeout = kRestartCallTimeout, .stop = stop};
-  const auto response = admin->read<v1::CheckRestartResponse>(v1::CheckRestartRequest(), call);
+  auto response = admin->read<v1::CheckRestartResponse>(v1::CheckRestartRequest(), call);
+  if (!response && response.error().code == base::Code::deadline_exceeded) {
+    response.error().message =
+        "the node on this machine did not respond, so it is unknown whether the node may restart; check its "
+        "log";
+  }
   if (!response) {
     return response.error().code == base::Code::unimplemented ? check_older_node(*admin, call)
                                                               : std::unexpected(response.error());

@@ -42,10 +42,10 @@ base::Result<chat::SessionHash> session_from_token(const node::ChatNode& node,
   }
   const auto session = chat::check_token(*key, *text);
   if (!session) {
-    return std::unexpected(unauthenticated(
-        "TOKEN_MALFORMED",
-        "The token is mistyped or belongs to another cluster. If you are a person, log in again. For a bot, "
-        "check that the token was copied completely, or ask an admin for a new one."));
+    return std::unexpected(
+        unauthenticated("TOKEN_MALFORMED",
+                        "The token is mistyped or belongs to another cluster. Log in again. For a bot, "
+                        "check that the token was copied completely, or ask an admin for a new one."));
   }
   return *session;
 }
