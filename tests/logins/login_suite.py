@@ -1,6 +1,7 @@
 """Tests second factors, device logins and single sign-on on real nodes, through the API and the CLI."""
 import base64
 import re
+import shlex
 import socket
 import subprocess
 import time
@@ -61,6 +62,12 @@ class LoginTest(IntegrationTest):
         self.addCleanup(self.provider.stop)
         (self.folder / "secret").write_text(f"\ufeff{CLIENT_SECRET}\r\n")
         self.cli("admin", "sso", "set", "--issuer", self.provider.issuer, "--client-id", "parley", "--client-secret-file", "secret")
+
+    def warnings_of(self, *arguments):
+        """Runs a command that must succeed, and returns its standard error."""
+        done = self.run_program(BUILD / "parley", "--timeout", 60, *arguments)
+        self.checked_output(done, 0)
+        return done.stderr
 
     def callback(self, token="", **claims):
         """Begins a login, or the linking of the account with `token`. Returns the request for FinishSso."""
@@ -210,8 +217,18 @@ class SingleSignOn(LoginTest):
         self.start_chat(1)
         register(self.nodes, "bob")
         self.set_up_provider()
-        self.assertIn("CLAIM=VALUE", self.cli("admin", "sso", "set", "--admit", "staff", code=1))
-        self.cli("admin", "sso", "set", "--admit", "groups = cn=staff", "--admins", "realm.roles=boss")
+        self.assertIn("--admit must be empty or CLAIM=VALUE", self.cli("admin", "sso", "set", "--admit", "staff", code=1))
+        self.assertIn("for each address", self.cli("admin", "sso", "set", "--admit", "groups = cn=staff", "--admins", "realm.roles=boss"))
+        (self.folder / "empty").write_text("\n")
+        self.assertIn("is empty, so no client secret", self.warnings_of("admin", "sso", "set", "--client-secret-file", "empty"))
+        self.assertEqual(self.warnings_of("admin", "sso", "set", "--client-secret-file", "secret"), "")
+
+        # The options that `sso off` prints must bring the deleted settings back.
+        settings = self.cli("admin", "sso", "show")
+        notice, *_, options = self.cli("admin", "sso", "off").splitlines()
+        self.assertIn("settings were deleted", notice)
+        self.cli("admin", "sso", "set", *shlex.split(options.replace("FILE", "secret")))
+        self.assertEqual(self.cli("admin", "sso", "show"), settings)
         self.assertRegex(self.cli("admin", "sso", "show"), "client secret +stored")
         self.assertFalse(self.data_folders_contain(CLIENT_SECRET.encode()))
         self.assertIn("such as bob", self.cli("admin", "login-policy", "--passwords", "off", "--emergency-admin", "ann", code=2))
@@ -222,7 +239,14 @@ class SingleSignOn(LoginTest):
 
         self.cli("admin", "login-policy", "--passwords", "off", "--emergency-admin", "ann")
         self.assertIn("login --browser", self.cli("login", "bob", code=1))
-        self.assertIn("entered again", self.cli("admin", "sso", "set", "--client-id", "another", code=1))
+        self.assertIn("(--client-secret-file) must be entered again", self.cli("admin", "sso", "set", "--client-id", "another", code=1))
+        other = LenientProvider(self.folder, self.receiver_pem)
+        self.addCleanup(other.stop)
+        set_issuer = ("admin", "sso", "set", "--client-secret-file", "secret", "--issuer")
+        self.assertRegex(self.warnings_of(*set_issuer, other.issuer), f"only ann can log in.*--issuer {self.provider.issuer}")
+        self.assertNotIn("single sign-on", self.cli("admin", "people"))
+        self.cli(*set_issuer, self.provider.issuer)
+        self.assertRegex(self.cli("admin", "people"), r"bob +admin .*single sign-on")
         with socket.create_server(("127.0.0.1", 0)) as silent:
             issuer = f"https://127.0.0.1:{silent.getsockname()[1]}"
             self.assertIn("provider", self.cli("admin", "sso", "set", "--issuer", issuer, "--client-secret-file", "secret", code=1))
@@ -240,7 +264,9 @@ class SingleSignOn(LoginTest):
         self.nodes.start()
         self.assertIn("session", self.call("LoginService/CompleteLogin", ticket=self.ticket(), code=recovery_codes[0]))
 
-        self.cli("cluster", "confirm-restore", "--data", "new/n1")
+        confirm = ("cluster", "confirm-restore", "--data", "new/n1")
+        self.assertRegex(self.warnings_of(*confirm), "has replaced them.*sso set --client-secret-file")
+        self.assertEqual(self.warnings_of(*confirm), "")
         self.assert_refused("Use a recovery code", "LoginService/CompleteLogin", ticket=self.ticket(), code=self.totp(secret))
         self.assert_refused("client secret again", "LoginService/BeginSso", redirectUri="https://chat.example.org/")
         self.cli("admin", "sso", "set", "--client-secret-file", "secret", "--data", "new/n1")

@@ -3,11 +3,17 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <optional>
+#include <string_view>
+#include <utility>
+#include <variant>
 
 #include "base/os/read_file.h"
+#include "base/text/shell_quoting.h"
 #include "base/text/terminal_escaping.h"
+#include "base/text/trim_and_split.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/context/rpc_helper.h"
@@ -156,6 +162,53 @@ ExitCode show_sso(RpcHelper& rpc, const AdminLoginArgs&) {
   return show_login_settings(rpc, print_sso_provider);
 }
 
+// A node's message about an invalid setting begins with the name of the API's field. Replaces that name with
+// the option of `sso set`.
+void name_option_instead_of_field(base::Error& error) {
+  constexpr auto kOptionsByField = std::to_array<std::pair<std::string_view, std::string_view>>(
+      {{"issuer", "--issuer"},
+       {"client_id", "--client-id"},
+       {"client_secret", "the client secret (--client-secret-file)"},
+       {"label", "--label"},
+       {"scopes", "--scopes"},
+       {"admission_rule", "--admit"},
+       {"admin_rule", "--admins"}});
+  for (const auto& [field, option] : kOptionsByField) {
+    if (error.field == field && error.message.starts_with(field)) {
+      error.message.replace(0, field.size(), option);
+    }
+  }
+}
+
+// Warns about the effects of `request` that can keep people from logging in.
+void warn_about_sso_change(const v1::GetLoginSettingsResponse& before,
+                           const v1::SetSsoProviderRequest& request, bool as_json) {
+  if (request.has_client_secret() ? base::trimmed(request.client_secret()).empty()
+                                  : !before.has_client_secret()) {
+    print_warning(
+        "NO_CLIENT_SECRET",
+        request.has_client_secret()
+            ? "the secret's file is empty, so no client secret is stored now; most providers need one"
+            : "no client secret is stored; most providers need --client-secret-file",
+        as_json);
+  }
+  if (before.has_provider() && base::trimmed(request.provider().issuer()) != before.provider().issuer()) {
+    const std::string lockout =
+        before.emergency_admin().empty()
+            ? ""
+            : fmt::format("; passwords are off, so only {} can log in without such a link",
+                          before.emergency_admin());
+    print_warning(
+        "ISSUER_CHANGED",
+        base::escape_line(fmt::format("the issuer has changed, so the accounts that were linked at the old "
+                                      "issuer must be linked again{}; "
+                                      "to restore the old links, run parley admin sso set --issuer {} with "
+                                      "the old client id and secret",
+                                      lockout, base::quote_for_shell_if_needed(before.provider().issuer()))),
+        as_json);
+  }
+}
+
 ExitCode set_sso(RpcHelper& rpc, const AdminLoginArgs& args) {
   v1::SetSsoProviderRequest request;
   if (!args.secret_file.empty()) {
@@ -189,15 +242,42 @@ ExitCode set_sso(RpcHelper& rpc, const AdminLoginArgs& args) {
                                                        : args.invitation == "skip");
   provider.set_session_hours(args.hours.value_or(before.session_hours()));
   request.set_request_id(args.request_id);
-  if (args.secret_file.empty() && !settings->has_client_secret()) {
-    print_warning("NO_CLIENT_SECRET", "no client secret is stored; most providers need --client-secret-file",
-                  rpc.context().json());
-  }
   rpc.context().allow_slow_attempts();
-  return rpc.write<v1::SetSsoProviderResponse>(
-      request,
-      "single sign-on is on" +
-          (url->empty() ? "" : "; the provider must allow the redirect URI " + base::escape_line(*url)));
+  auto outcome = rpc.write_silently<v1::SetSsoProviderResponse>(request);
+  if (auto* const refused = std::get_if<client::Refused>(&outcome)) {
+    name_option_instead_of_field(refused->error);
+  } else {
+    warn_about_sso_change(*settings, request, rpc.context().json());
+  }
+  return rpc.context().finish_write(outcome, [&url](const v1::SetSsoProviderResponse&) {
+    print_line(
+        "single sign-on is on; the provider must allow a redirect URI for each address at which people open "
+        "the chat" +
+        (url->empty() ? "" : ", such as " + base::escape_line(*url)));
+  });
+}
+
+// Returns the options with which `sso set` stores the same provider again. The cluster never reveals the
+// client secret, so the word FILE stands for the secret's file.
+std::string format_sso_options(const v1::GetLoginSettingsResponse& settings) {
+  std::string options;
+  const auto add = [&options](std::string_view option, const std::string& value) {
+    if (!value.empty()) {
+      options +=
+          fmt::format("{}{} {}", options.empty() ? "" : " ", option, base::quote_for_shell_if_needed(value));
+    }
+  };
+  const v1::SsoProvider& provider = settings.provider();
+  add("--issuer", provider.issuer());
+  add("--client-id", provider.client_id());
+  add("--client-secret-file", settings.has_client_secret() ? "FILE" : "");
+  add("--label", provider.label());
+  add("--scopes", provider.scopes());
+  add("--admit", provider.admission_rule());
+  add("--admins", provider.admin_rule());
+  add("--invitation", provider.skip_invitation() ? "skip" : "");
+  add("--session-hours", std::to_string(provider.session_hours()));
+  return base::escape_line(options);
 }
 
 ExitCode turn_sso_off(RpcHelper& rpc, const AdminLoginArgs& args) {
@@ -212,7 +292,12 @@ ExitCode turn_sso_off(RpcHelper& rpc, const AdminLoginArgs& args) {
   }
   v1::SetSsoProviderRequest request;
   request.set_request_id(args.request_id);
-  return rpc.write<v1::SetSsoProviderResponse>(request, "single sign-on is off");
+  return rpc.write<v1::SetSsoProviderResponse>(
+      request, settings->has_provider()
+                   ? "single sign-on is off, and all its settings were deleted\n"
+                     "to turn it on again as it was, run parley admin sso set with these options:\n  " +
+                         format_sso_options(*settings)
+                   : "single sign-on is off");
 }
 
 ExitCode link_or_unlink(RpcHelper& rpc, const AdminLoginArgs& args) {
@@ -327,7 +412,9 @@ void add_admin_login_commands(Command& admin, const std::string& data) {
       "parley admin sso set --issuer https://id.example.org --client-id parley --client-secret-file secret");
   set.options = sso_options(*args);
   set_writer(set, set_sso);
-  set_writer(add_command(sso, "off", "Turn single sign-on off", "parley admin sso off"), turn_sso_off);
+  set_writer(
+      add_command(sso, "off", "Turn single sign-on off, and delete its settings", "parley admin sso off"),
+      turn_sso_off);
   Command& link = add_command(sso, "link", "Link an account to an identity at the provider",
                               "parley admin sso link bob 248289761001");
   link.arguments = {

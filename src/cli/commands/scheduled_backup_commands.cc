@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <memory>
@@ -16,6 +17,7 @@
 #include "cli/commands/program.h"
 #include "cli/context/admin_socket.h"
 #include "cli/context/node_settings.h"
+#include "health/delivery_diagnosis.h"
 
 namespace parley::cli {
 namespace {
@@ -192,21 +194,57 @@ ExitCode run_backups_command(CliContext& context, const BackupsArgs& args) {
   return back_up_now(context, data_folder_for(args, *settings));
 }
 
+// Returns true if the node reports that the cluster cannot decrypt its keys for push, webhooks and logins.
+// That is the only finding about push or webhooks that counts as an error (see health::diagnose_delivery()).
+bool reports_unreadable_keys(client::AdminClient& admin, const client::AdminCallOptions& call) {
+  const auto response = admin.read<v1::GetHealthResponse>(v1::GetHealthRequest(), call);
+  return response && std::ranges::any_of(response->findings(), [](const v1::Finding& finding) {
+           return finding.severity() == v1::SEVERITY_ERROR && (finding.subject() == health::kPushSubject ||
+                                                               finding.subject() == health::kWebhooksSubject);
+         });
+}
+
 ExitCode confirm_restore(CliContext& context, const std::string& data) {
   auto admin = connect_to_local_node(context, data);
   if (!admin) {
     return admin.error();
   }
   Progress progress("confirming");
-  const auto outcome = admin->write<v1::ConfirmRestoreResponse>(
-      v1::ConfirmRestoreRequest(),
-      {.timeout = context.timeout(), .stop = context.call_options(progress).stop});
+  const client::AdminCallOptions call{.timeout = context.timeout(),
+                                      .stop = context.call_options(progress).stop};
+  // The response does not say whether the call replaced the keys, so check the keys before and after the
+  // call.
+  const bool were_keys_unreadable = reports_unreadable_keys(*admin, call);
+  const auto outcome = admin->write<v1::ConfirmRestoreResponse>(v1::ConfirmRestoreRequest(), call);
+  const bool are_keys_unreadable = were_keys_unreadable && reports_unreadable_keys(*admin, call);
   progress.end();
-  return context.finish_write(outcome, [](const v1::ConfirmRestoreResponse& response) {
+  const ExitCode code = context.finish_write(outcome, [](const v1::ConfirmRestoreResponse& response) {
     print_line(response.was_unconfirmed()
                    ? "this cluster now replaces the original one, and resumes backups and outgoing requests"
                    : "this cluster is already confirmed, or was never restored");
   });
+  if (code != ExitCode::done) {
+    return code;
+  }
+  if (are_keys_unreadable) {
+    print_warning(
+        "KEYS_UNREADABLE",
+        "this cluster still cannot decrypt its keys for push, webhooks and logins; if a CA rotation is in "
+        "progress, run this command again after the rotation to replace the keys",
+        context.json());
+  } else if (were_keys_unreadable) {
+    print_warning("KEYS_REPLACED",
+                  "this cluster could not decrypt its keys for push, webhooks and logins, and has replaced "
+                  "them. If you use "
+                  "single sign-on, enter the client secret again with parley admin sso set "
+                  "--client-secret-file FILE. Run "
+                  "parley admin hook rotate ID for every outgoing hook and slash command. People who use an "
+                  "authenticator app need a recovery "
+                  "code, a passkey or parley admin reset-second-factor. Browsers get pushes again when the "
+                  "web app is next opened.",
+                  context.json());
+  }
+  return code;
 }
 
 void add_backups_command(Command& cluster) {
