@@ -6,6 +6,8 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <string_view>
+#include <variant>
 
 #include "base/node_id_limit.h"
 #include "base/text/terminal_escaping.h"
@@ -34,10 +36,13 @@ struct ClusterArgs {
 using ClusterArgsPtr = std::shared_ptr<ClusterArgs>;
 
 // Sends an admin operation to the local node. On success, prints the line that `format_response` returns.
+// Prints `unfinished_text` if the node started the operation but did not see it finish.
 template <class Response>
-ExitCode run_admin_operation(CliContext& context, const ClusterArgs& args, const std::string& progress_text,
-                             const google::protobuf::Message& request,
-                             const std::function<std::string(const Response&)>& format_response) {
+ExitCode run_admin_operation(
+    CliContext& context, const ClusterArgs& args, const std::string& progress_text,
+    const google::protobuf::Message& request,
+    const std::function<std::string(const Response&)>& format_response,
+    const std::string& unfinished_text = "the operation was started, but this node did not see it finish") {
   auto admin = connect_to_local_node(context, args.data);
   if (!admin) {
     return admin.error();
@@ -47,9 +52,15 @@ ExitCode run_admin_operation(CliContext& context, const ClusterArgs& args, const
       request,
       {.timeout = context.timeout(), .stop = context.call_options(progress).stop, .waits_for_leader = true});
   progress.end();
+  constexpr std::string_view kAdvice = "run `parley cluster status` to see whether the change was made";
+  const auto* const unknown = std::get_if<client::Unknown>(&outcome);
+  if (unknown != nullptr && unknown->error.reason == "END_NOT_SEEN" && !context.json()) {
+    print_diagnostic(fmt::format("outcome unknown: {}; {}", unfinished_text, kAdvice));
+    return ExitCode::unknown;
+  }
   return context.finish_write(
       outcome, [&format_response](const Response& response) { print_line(format_response(response)); },
-      "run `parley cluster status` to see whether the change was made");
+      kAdvice);
 }
 
 ExitCode add_node(CliContext& context, const ClusterArgs& args) {
@@ -113,9 +124,12 @@ ExitCode transfer_leadership(CliContext& context, const ClusterArgs& args) {
   v1::TransferLeadershipRequest request;
   request.set_node_id(static_cast<std::uint32_t>(args.id));
   return run_admin_operation<v1::TransferLeadershipResponse>(
-      context, args, "transferring leadership", request, [](const v1::TransferLeadershipResponse& response) {
+      context, args, "transferring leadership", request,
+      [](const v1::TransferLeadershipResponse& response) {
         return fmt::format("node {} is now the leader", response.leader_id());
-      });
+      },
+      args.id == 0 ? "no other node became the leader in time"
+                   : fmt::format("node {} did not become the leader in time, and may be down", args.id));
 }
 
 // Returns true if the node is running and has not finished checking its files. A node counts as running if it
