@@ -258,6 +258,9 @@ TEST_F(Rooms, SearchFindsOnlyVisibleMessagesAndDropsDeletedText) {
 
   std::ofstream(file_) << std::string(8'192, 'x');
   index_.emplace(file_);
+  const auto damaged = index_->advance(harness_.read());
+  ASSERT_FALSE(damaged);
+  EXPECT_THAT(damaged.error().message, ::testing::HasSubstr("rebuilds the index"));
   EXPECT_EQ(search(bob_, "new"), Texts{"word new"}) << "damaged";
   std::filesystem::remove(file_);
   EXPECT_EQ(search(bob_, "new"), Texts{"word new"}) << "deleted";

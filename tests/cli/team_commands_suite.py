@@ -198,10 +198,15 @@ class TeamCommands(unittest.TestCase):
         ann, bob, admin, room = self.ann, self.bob, self.admin, self.room
         ann.run("group", bob.name, admin.name)
         admin.run("admin", "bot", "create", "outsider")
+        for arguments in (("room", "create"), ("room", "archive"), ("leave",)):
+            ann.run(*arguments, "abandoned")
         for user, arguments, code, explanation in (
                 (ann, ("room", "unmute", room), 2, "did you mean mute --undo?"),
                 (ann, ("me", "--name", "Ann", "Smith"), 2, "put it in quotes"),
                 (ann, ("history", room[1:]), 1, f"write '{room}'"),
+                (admin, ("history", room), 1, "add --preview"),
+                (ann, ("join", "abandoned"), 1, "is archived and has no active members"),
+                (ann, ("search", "after:2026-02-30"), 1, '"2026-02-30" is not a valid date'),
                 (ann, ("history", "erased-1"), 1, "inbox lists the messages from deleted accounts"),
                 (ann, ("send", room, "hi", "--thread", 1), 0, "--thread was sent as part of the text"),
                 (ann, ("send", room, "--file", __file__, "see", "--reply-to", 1), 0, "--reply-to was sent as part of the text"),
@@ -221,6 +226,12 @@ class TeamCommands(unittest.TestCase):
                 (admin, ("admin", "disable", bob.name), 0, f"make-member {bob.name}")):
             with self.subTest(arguments):
                 self.assertIn(explanation, user.run(*arguments, code=code) + user.errors)
+
+    def test_search_accepts_a_sender_whose_quotes_the_shell_has_removed(self):
+        self.ann.run("me", "--name", "Anna Schmidt")
+        lunch = self.ann.send(self.room, "lunch")
+        self.assertIn(f"[{lunch}]", self.bob.run("search", "lunch", "from:Anna Schmidt"))
+        self.assertIn(f"[{lunch}]", self.bob.run("search", f"from:{self.ann.name} lunch"), "a whole query in one argument")
 
     def test_chat_explains_a_room_name_without_its_hash_sign(self):
         ours, theirs = pty.openpty()

@@ -530,8 +530,15 @@ base::Result<T> SearchIndex::catching_errors(auto work) {
   } catch (const SQLite::Exception& exception) {
     error = to_failure(exception).error;
     const int code = exception.getErrorCode() & 0xff;
-    code == SQLITE_FULL || code == SQLITE_IOERR || code == SQLITE_NOMEM || code == SQLITE_BUSY ? file_.reset()
-                                                                                               : discard();
+    if (code == SQLITE_FULL || code == SQLITE_IOERR || code == SQLITE_NOMEM || code == SQLITE_BUSY) {
+      file_.reset();
+    } else {
+      discard();
+      return std::unexpected(base::refused(base::Code::unavailable, "SEARCH_FAILED",
+                                           "This node has deleted its search index after an error, and "
+                                           "rebuilds the index automatically. The error was: " +
+                                               error.what));
+    }
   } catch (const StateException& exception) {
     error = exception.error;
     // Close the index, because its list of shards in memory may reflect a transaction that was rolled back.

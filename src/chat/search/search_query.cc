@@ -143,7 +143,9 @@ base::Result<SearchQuery> parse_search(std::string_view input, std::int32_t utc_
                                            std::chrono::minutes(utc_offset_minutes);
       (is_after ? query.since_unix_ms : query.before_unix_ms) = at.count();
     } else {
-      return std::unexpected(invalid_search("Write the date in the form " + keyword + "2026-12-24."));
+      return std::unexpected(invalid_search("\"" + value +
+                                            "\" is not a valid date. Enter a day that exists, in the form " +
+                                            keyword + "2026-12-24."));
     }
   }
   if (query == SearchQuery()) {

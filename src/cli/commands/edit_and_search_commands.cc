@@ -108,28 +108,53 @@ ExitCode print_message_link(RpcHelper& rpc, const EditAndSearchArgs& args) {
   return ExitCode::done;
 }
 
-// Restores the quotes that the shell removed from search terms such as "a phrase" and in:"a room". An
-// argument that contains a space gets quotes. However, an argument that already contains quotes or search
-// operators is taken to be a complete query, and is returned unchanged. An `in:` at the very start does not
-// count as such an operator: the quotes go after it.
+// Restores the quotes that the shell removed from search terms such as "a phrase", in:"a room" and
+// from:"a name". An argument that contains a space gets quotes. However, an argument that already contains
+// quotes or search operators is taken to be a complete query, and is returned unchanged. An `in:` or `from:`
+// at the very start does not count as such an operator: the quotes go after it.
 std::string restore_quotes(const std::string& word) {
-  const bool is_room_filter = word.starts_with("in:");
-  const std::string text = word.substr(is_room_filter ? 3 : 0);
+  const bool is_filter = word.starts_with("in:") || word.starts_with("from:");
+  const std::string keyword = word.substr(0, is_filter ? word.find(':') + 1 : 0);
+  const std::string text = word.substr(keyword.size());
   const auto has = [lower = base::to_lower_ascii(text)](const char* part) { return lower.contains(part); };
   if (!has(" ") ||
       std::ranges::any_of(std::array{"\"", "*", "“", "from:", "in:", "before:", "after:"}, has)) {
     return word;
   }
-  return fmt::format("{}\"{}\"", is_room_filter ? "in:" : "", text);
+  return fmt::format("{}\"{}\"", keyword, text);
+}
+
+// Returns the part of the query for one argument. The shell passes from:"Anna Schmidt" in the same form as
+// the complete query "from:ann lunch". To tell the two apart, this function asks the node whether anyone has
+// the whole name.
+base::Result<std::string> to_query_part(CliContext& context, const std::string& word) {
+  const std::string quoted = restore_quotes(word);
+  if (quoted == word || !word.starts_with("from:")) {
+    return quoted;
+  }
+  v1::SearchMessagesRequest request;
+  request.set_query(quoted);
+  request.set_page_size(1);
+  Progress progress("waiting for a response");
+  const auto response =
+      context.client().read<v1::SearchMessagesResponse>(request, context.call_options(progress));
+  if (!response && response.error().reason != "INVALID_QUERY") {
+    return std::unexpected(response.error());
+  }
+  return response ? quoted : word;
 }
 
 ExitCode search_messages(RpcHelper& rpc, const EditAndSearchArgs& args) {
   v1::SearchMessagesRequest request;
   for (const std::string& word : args.words) {
-    *request.mutable_query() += restore_quotes(word) + " ";
-  }
-  if (!base::is_utf8(request.query())) {
-    return rpc.context().fail_usage("the search terms are not UTF-8");
+    if (!base::is_utf8(word)) {
+      return rpc.context().fail_usage("the search terms are not UTF-8");
+    }
+    const auto part = to_query_part(rpc.context(), word);
+    if (!part) {
+      return rpc.context().fail(part.error());
+    }
+    *request.mutable_query() += *part + " ";
   }
   const std::time_t now = std::time(nullptr);
   std::tm local_now{};

@@ -284,6 +284,10 @@ ExitCode report_list_error(CliContext& context, const ListOptions& options, base
     const std::string hint = room_name_hint(context, *options.peer);
     error.message += hint.empty() ? " parley inbox lists the messages from deleted accounts too." : hint;
   }
+  if (error.reason == "NOT_IN_ROOM" && !options.previews) {
+    error.message +=
+        " To read the room without joining, add --preview, which works unless the room hides its past.";
+  }
   return context.fail(error);
 }
 

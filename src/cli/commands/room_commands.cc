@@ -100,6 +100,12 @@ ExitCode write_in_room(RpcHelper& rpc, const RoomArgs& args, auto request, const
   if (base::Error* const error = find_refusal(outcome, "NOT_OWNER"); error != nullptr && room->group()) {
     error->message = "a group's members and settings cannot be changed; open another group, or create a room";
   }
+  if (base::Error* const error = find_refusal(outcome, "NOT_ADMIN");
+      error != nullptr && std::is_same_v<Response, v1::JoinRoomResponse>) {
+    error->message =
+        "this room is archived and has no active members, so only an admin can join it; ask an admin to join "
+        "and unarchive it";
+  }
   return rpc.context().finish_write(outcome, [&](const Response&) { print_line(success_text + " " + name); });
 }
 
