@@ -49,6 +49,20 @@ std::unexpected<Error> issuer_mismatch(const std::string& configured, const std:
                              without_trailing_slash(configured), kDiscoveryPath));
 }
 
+Result<Json> fetch_configuration(const ProviderHttp& http, const std::string& issuer) {
+  constexpr std::string_view kResource = "issuer's OpenID configuration";
+  const std::string url = without_trailing_slash(issuer).append(kDiscoveryPath);
+  const auto response = http.send({.url = url}, kResource);
+  if (!response) {
+    return std::unexpected(response.error());
+  }
+  if (response->status == 404) {
+    return invalid(fmt::format(
+        "The provider has no OpenID configuration at {} (HTTP status 404). Check the issuer's URL.", url));
+  }
+  return read_json_response(*response, kResource);
+}
+
 Result<void> check_configuration(const Json& document, const std::string& issuer) {
   if (const std::string published = text_member(document, "issuer"); published != issuer) {
     return issuer_mismatch(issuer, published);
@@ -78,8 +92,7 @@ Result<Provider> discover_provider(const ProviderHttp& http, const std::string& 
   if (const auto checked = check_issuer_url(issuer); !checked) {
     return std::unexpected(checked.error());
   }
-  const auto document = http.fetch_json({.url = without_trailing_slash(issuer).append(kDiscoveryPath)},
-                                        "issuer's OpenID configuration");
+  const auto document = fetch_configuration(http, issuer);
   if (!document) {
     return std::unexpected(document.error());
   }

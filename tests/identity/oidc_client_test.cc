@@ -224,6 +224,12 @@ TEST_F(Oidc, ExplainsMistakesInTheSettings) {
   EXPECT_TRUE(fails_with(check(), "authorization_endpoint"));
 }
 
+TEST_F(Oidc, NamesTheUrlOfAMissingConfiguration) {
+  respond(kConfigurationPath, 404, "");
+  EXPECT_TRUE(fails_with(check(), "https://id.test/.well-known/openid-configuration"));
+  EXPECT_TRUE(fails_with(check(), "Check the issuer"));
+}
+
 TEST_F(Oidc, ClassifiesFailuresWithoutQuotingTheResponse) {
   for (const char* path : {kConfigurationPath, "/keys", "/token", "/me"}) {
     SCOPED_TRACE(path);

@@ -29,10 +29,14 @@ interface SavedAttempt {
   readonly begun_ms: number;
 }
 
-function refusalText(parameters: URLSearchParams): string {
+export function refusalText(parameters: URLSearchParams): string {
   const error = parameters.get('error');
   if (error === 'access_denied') return 'The login was canceled, or the provider denied access to this chat.';
-  return `The provider reported an error: ${parameters.get('error_description') ?? error ?? ''}`;
+  const advice =
+    error === 'invalid_scope'
+      ? 'Ask an admin to check "Extra scopes" in the settings for single sign-on.'
+      : 'Try again, and tell an admin if the error persists.';
+  return `The provider reported an error (${parameters.get('error_description') ?? error ?? ''}). ${advice}`;
 }
 
 export class SingleSignOn {
