@@ -160,7 +160,7 @@ class Outgoing(HookTest):
         wait_until(lambda: [hook["id"] for hook in self.cli_rows("admin", "hook", "list") if not hook["enabled"]] == [gone], "410 disables the hook")
         self.assertRegex(self.cli("admin", "audit"), rf"\(cluster\) +disabled hook after HTTP 410: gone-bot \(hook {gone}\)")
         deliveries = wait_until(lambda: self.cli("admin", "hook", "deliveries", broken), "the failure is listed")
-        self.assertRegex(deliveries, rf"failed  node 1, \d+ ms, message \[{first}\], HTTP 503: ")
+        self.assertRegex(deliveries, rf"failed  node 1, \d+ ms, message \[{first}\]: the receiver responded with HTTP status 503")
         self.assertNotIn("internal details", deliveries)
         listed = self.cli("admin", "hook", "list")
         self.assertRegex(listed, r"/broken\n +the last delivery failed at .*503")

@@ -41,7 +41,9 @@ std::string format_delivery(const v1::Delivery& delivery) {
   if (delivery.message_id() != 0) {
     line += fmt::format(", message [{}]", delivery.message_id());
   }
-  if (delivery.http_status() != 0) {
+  // The description of a failure usually names the status already.
+  if (delivery.http_status() != 0 &&
+      !delivery.problem().contains(fmt::format("HTTP status {}", delivery.http_status()))) {
     line += fmt::format(", HTTP {}", delivery.http_status());
   }
   return delivery.problem().empty() ? line : line + ": " + base::escape_line(delivery.problem());
