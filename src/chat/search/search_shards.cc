@@ -27,15 +27,15 @@ CREATE TABLE IF NOT EXISTS shard (number INTEGER PRIMARY KEY, first INTEGER, siz
 constexpr const char* kShardDefinition =
     R"sql( USING fts5 (terms, tokenize = "ascii tokenchars '_+#'", content = '', detail = none, columnsize = 0))sql";
 // The columns of the table that lists a shard's changed messages. `terms` holds the new terms of a replaced
-// message, and is empty for an erased one. If a replaced message is later edited again or erased, the terms
-// that this table held for the message must be removed from the file. Dropping the table is the only sure way
-// to overwrite every copy of those terms. So each shard has its own table of changes, which a purge of the
-// shard drops.
+// (edited) message, and is empty for an erased one. If a replaced message is later edited again or erased,
+// the terms that this table held for the message must be removed from the search index's database file.
+// Dropping the table is the only sure way to overwrite every copy of those terms. So each shard has its own
+// table of changes, which a purge of the shard drops.
 //
 // The table also holds the shard's TermFilter, in a row with a negative id (see Shard::filter_id()). A purge
-// must erase the filter too, because someone with the file could guess a deleted word and test the guess
-// against the filter. Older Parley releases, which have no filters, ignore that row. Their purges still drop
-// this table, so the filter is erased even after a downgrade.
+// must erase the filter too, because someone with the index file could guess a deleted word and test the
+// guess against the filter. Older Parley releases, which have no filters, ignore that row. Their purges still
+// drop this table, so the filter is erased even after a downgrade.
 constexpr const char* kChangesDefinition = " (id INTEGER PRIMARY KEY, terms TEXT)";
 
 // A shard has no fast way to list the terms of one message, but can test whether the message has a given
@@ -70,8 +70,9 @@ struct SearchShards::Shard {
   struct Row {
     std::uint64_t number = 0;  // The shard's table is named shard_<number>.
     MessageId first;
-    std::size_t size_bytes = 0;  // The estimated size in the file, including replaced and erased messages.
-    bool is_dirty = false;       // The table still contains the terms of replaced or erased messages.
+    // The shard's estimated size in the index file, including replaced and erased messages.
+    std::size_t size_bytes = 0;
+    bool is_dirty = false;  // The table still contains the terms of replaced or erased messages.
   };
 
   Shard(SQLite::Database& database, const Row& stored)
@@ -271,8 +272,9 @@ struct SearchShards::Shard {
   SQLite::Database& db;
   Row row;
   bool is_saved = true;
-  bool has_filter = false;           // The file holds a filter that covers all of the shard's words and tags.
-  std::optional<TermFilter> filter;  // That filter, once a search has loaded it.
+  // True if the shard's table of changes stores a TermFilter that covers all of the shard's words and tags.
+  bool has_filter = false;
+  std::optional<TermFilter> filter;  // A copy of the stored TermFilter. Empty until a search loads it.
   std::string table;
   std::string changes;  // The name of the table of changes.
   PreparedStatement insert_row;
@@ -417,9 +419,9 @@ MessageId SearchShards::purge(MessageId first) {
 void SearchShards::add_missing_filter() {
   const auto found = shards_.find(awaiting_filter_.back());
   awaiting_filter_.pop_back();
-  // `awaiting_filter_` was filled when the file was opened, and a purge may have replaced the shard since
-  // then. So check that the shard still exists and still lacks a filter. Also skip a dirty shard, because its
-  // next purge builds a filter anyway.
+  // `awaiting_filter_` was filled by the constructor, and a purge may have replaced the shard since then. So
+  // check that the shard still exists and still lacks a filter. Also skip a dirty shard, because its next
+  // purge builds a filter anyway.
   if (found != shards_.end() && !found->second->has_filter && !found->second->row.is_dirty) {
     found->second->store_filter();
   }

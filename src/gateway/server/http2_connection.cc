@@ -379,7 +379,9 @@ bool Http2Connection::write_output() {
       close_at_ = now + context_.limits.write_timeout;
       progress_.start(*accepted_.socket, now);
       if (out_.size() < out_.capacity() / 2) {
-        out_.shrink_to_fit();  // The response budget counts only the size, not the capacity.
+        // The response budget is charged below only for the buffer's size. Free the unused capacity, so that
+        // a blocked connection does not hold much more memory than it is charged for.
+        out_.shrink_to_fit();
       }
       out_charge_ = context_.response_budget->charge(out_.size());
       is_waiting_writable_ = true;

@@ -45,9 +45,14 @@ struct PasswordWrite {
   std::function<chat::Command(const chat::Principal&, chat::PasswordVersion,
                               const std::optional<chat::Origin>&)>
       make_command;
-  // Optional. Completes the command after the password check, for example by hashing a new password. It also
-  // runs after a wrong password, so that the response time reveals nothing. The exception is a state format
-  // that is too old to count failed logins: a wrong password then fails the call at once.
+  // Optional. Completes the command after the password check, for example by hashing a new password.
+  //
+  // `prepare` also runs after a wrong password. The state machine may still refuse the attempt because of the
+  // login rate limit, and the error is then the same for a correct and a wrong password (rule 18). If only a
+  // correct password took the time to run `prepare`, the response time would reveal what that error hides.
+  //
+  // If the cluster's state format is too old to count failed logins, there is no such refusal, and so nothing
+  // to hide. A wrong password then fails the call at once, without running `prepare`.
   std::move_only_function<void(chat::Command, std::move_only_function<void(chat::Command)>)> prepare;
   WriteCallback on_success;
 };
