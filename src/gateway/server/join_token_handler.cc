@@ -11,8 +11,9 @@
 namespace parley::gateway {
 namespace {
 
-// How long redeeming a token and sending the response may take. This is enough for the largest payload on a
-// slow connection.
+// How long redeeming a token and sending the response may take. Besides the CA, the response can contain
+// up to tls::kMaxJoinPayloadBytes of data for the joining machine, such as settings. This timeout is long
+// enough to send that much over a slow connection.
 constexpr std::chrono::seconds kJoinResponseTimeout{60};
 
 class JoinTokenHandler final : public ClientConnection,
@@ -80,7 +81,9 @@ class JoinTokenHandler final : public ClientConnection,
       const auto got = self->accepted_.socket->read(self->context_.scratch.first(1));
       if (got.has_ended) {
         self->close();
-      } else if (got.bytes == 0) {  // A machine that sends more than its request is not watched any longer.
+      } else if (got.bytes == 0) {
+        // Nothing was read, so keep waiting for a disconnect. If the machine had sent extra bytes after its
+        // request, the handler would stop checking for a disconnect.
         self->close_when_machine_disconnects();
       }
     });

@@ -22,14 +22,14 @@ namespace parley::service {
 // Builds a write's command for the authenticated caller. It is called at most once for each write.
 using MakeCommand = std::function<chat::Command(const chat::Principal&)>;
 using WriteCallback = std::move_only_function<void(const chat::CommandResult&)>;
-// Proposes the command that `make_command` builds for the caller's session, and calls `on_success` on the
-// call's executor if the verdict is `done`.
+// Proposes the command that `make_command` builds for the caller's session. If the verdict is `done`, runs
+// `on_success` through CallBase::post(), which normally uses the thread that received the call.
 //
 // If this node does not know the session, it looks the session up after a read barrier. If that lookup shows
 // that the session has ended, nothing is proposed. However, the call may be a retry of a write that has
 // already been applied, and a retry must get the original result (rule 5). So the node looks for a stored
 // result in the read snapshot that it used for the lookup. If the stored verdict is `done`, `on_success` runs
-// on the thread that did the lookup, and not on the call's executor.
+// directly on the thread that did the lookup, without CallBase::post().
 void write_as_session(const CallBasePtr& call, MakeCommand make_command, WriteCallback on_success);
 
 // Proposes a command that may need admin rights. This function does not check those rights itself:
@@ -63,8 +63,9 @@ struct WriterCallbacks {
 // Authenticates the caller once, for a call that consists of several writes.
 void authenticate_writer(const CallBasePtr& call, WriterCallbacks callbacks);
 
-// Proposes `command`, and passes its result to `on_result` on the call's executor, whatever the verdict is.
-// Fails the call if there is no result, for example after a timeout.
+// Proposes `command`, and passes its result to `on_result`, whatever the verdict is. `on_result` runs through
+// CallBase::post(), which normally uses the thread that received the call. If there is no result, for example
+// after a timeout, the call fails.
 void propose(const CallBasePtr& call, chat::Command command, auto on_result) {
   call->mark_proposed();
   call->node().write(

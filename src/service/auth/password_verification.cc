@@ -68,9 +68,9 @@ void verify_password(const CallBasePtr& call, chat::Reader& reader, const Passwo
       });
 }
 
-// Like write_command(), but fails the call with `wrong_password_error` if the state machine finds that the
-// password is wrong or has changed since it was verified. A login that needs a second factor counts as a
-// success.
+// Like write_command(), but fails the call with `wrong_password_error` if the verdict is `password_rejected`.
+// The state machine gives that verdict, for example, if `command` records a failed login, or if the password
+// has changed since this node verified it. A login that needs a second factor counts as a success.
 void propose_attempt(const CallBasePtr& call, chat::Command command, base::Error wrong_password_error,
                      WriteCallback on_success) {
   propose(
