@@ -365,8 +365,8 @@ void Http1Connection::write_stream() {
 }
 
 void Http1Connection::end_stream() {
-  // Leave the Streaming state, which destroys its StreamFeed. Handling is only a placeholder until the caller
-  // sets the next state.
+  // Replacing the `Streaming` state destroys its StreamFeed. The `Handling` state is only a placeholder here,
+  // until the caller sets the next state.
   state_ = Handling{};
   context_.open_streams -= 1;
 }

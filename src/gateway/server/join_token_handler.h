@@ -1,9 +1,13 @@
 // The node's side of redeeming a join token (see tls/join_token.h). A machine that connects to the peer port
-// without a certificate may send the token's secret. If the node accepts the secret, it responds with the
-// CA's certificate and key. If the request includes a claim, the response also has the data that was stored
-// with the token, such as the shared settings. If the node rejects the secret, it closes the connection
-// without a response. JoinTokenRedeemer checks the secret on another thread. The handler itself is used only
-// on the network thread.
+// without a certificate may send a request with the token's secret. The request may also include a claim,
+// which is a hash that identifies the machine.
+//
+// If the node accepts the secret, it responds with the CA's certificate and key. If the request includes a
+// claim, the response also has the data that was stored with the token, such as the shared settings. If the
+// node rejects the secret, it closes the connection without a response.
+//
+// JoinTokenRedeemer checks the secret on another thread. The handler itself is used only on the network
+// thread.
 #pragma once
 
 #include <memory>

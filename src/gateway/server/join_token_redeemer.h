@@ -1,6 +1,6 @@
 // JoinTokenRedeemer redeems join tokens on a thread of its own. Tokens are stored as files, and anyone who
-// can reach the peer port can make the node look for one. On the network thread, such a request could delay
-// consensus for as long as the disk takes to respond.
+// can reach the peer port can make the node look for such a file. The network thread must not do that lookup,
+// because it also runs Raft: consensus would be delayed for as long as the disk takes to respond.
 //
 // Requests are handled one at a time, so two machines cannot both redeem the same token. Thread-safe.
 #pragma once
@@ -22,7 +22,7 @@ class JoinTokenRedeemer {
   struct Job {
     std::string request;  // The bytes that the joining machine sent (see tls/join_token.h).
     // If a stop is requested before the job starts, the job is dropped without a call of `on_result`. The
-    // token then stays valid for the machine's next attempt.
+    // join token then stays valid for the machine's next attempt.
     std::stop_token cancellation;
     // Called on the network thread, with the response for the machine or the reason for rejecting it.
     std::move_only_function<void(tls::Result<std::string>)> on_result;

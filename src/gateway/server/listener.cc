@@ -130,8 +130,10 @@ struct Listener::State {
   std::map<std::uint64_t, std::shared_ptr<ClientConnection>> connections;
   std::uint64_t next_id = 1;
   std::uint64_t next_id_to_check = 0;  // The next tick continues the check for timeouts at this id.
-  // A pass over the connections ends at this id, and the next pass begins with the oldest connection.
-  // Otherwise a steady flow of new connections could keep the old ones from ever being checked again.
+  // The check for timeouts visits the connections in id order, and one such pass can take several ticks. This
+  // is the value that `next_id` had when the current pass began. Once the pass has reached this id, a new
+  // pass begins with the oldest connection. Without a fixed end, a steady flow of new connections could
+  // prolong one pass forever, and the old connections would never be checked again.
   std::uint64_t end_id_of_pass = 0;
   std::size_t connection_limit = 0;
   // The number of rejected peers whose sockets are still open so that they can read the reason. The counter
@@ -225,7 +227,8 @@ void Listener::State::add_connection(int socket, bool is_operator) {
   configure_tcp_keepalive(socket);
   const auto id = next_id++;
   if (tls_acceptor && !is_operator) {
-    // A connection over the limit is closed without an error response, which would cost a TLS handshake.
+    // A connection over the limit is closed without an error response, because sending a response would cost
+    // a TLS handshake.
     if (open_connections < connection_limit) {
       connections.emplace(id, tls_acceptor->add_connection(std::move(accepted)));
     }
