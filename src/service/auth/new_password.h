@@ -15,9 +15,9 @@ namespace parley::service {
 [[nodiscard]] base::Result<void> check_new_password(const std::string& password, std::string_view field);
 
 using PasswordHashCallback = std::move_only_function<void(std::string hash)>;
-// Hashes `password` and passes the hash to `then`, or fails the call. The password is hashed before its
-// command is proposed, because hashing is slow and uses a random salt. Applying a command must be fast, and
-// must give the same result on every node.
+// Hashes `password` and passes the hash to `then`, or fails the call. Handlers call this before they propose
+// a command that sets a password. The state machine cannot do the hashing, because applying a command must be
+// fast and give the same result on every node, whereas hashing is slow and uses a random salt.
 void hash_password(const CallBasePtr& call, const std::string& password, PasswordHashCallback then);
 
 // Checks whether the state machine would refuse this CreateAccount or ResetPassword command because of the
