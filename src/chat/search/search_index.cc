@@ -35,12 +35,14 @@ constexpr std::size_t kBytesPerStep = 512UL * 1024;
 // kUnchangedEntryWeight bytes of work.
 constexpr std::size_t kUnchangedEntryWeight = 32;
 constexpr std::size_t kRowsPerClear = 1'000;
-// A candidate is a message that the index returns. One page of search results ends after this many candidates
-// from FtsQueries::exact, the query over the caller's conversations. This limits the work for the page. There
-// is one exception: a candidate is not counted if the caller may see it but its date or text does not match
-// the search. Only the page's deadline limits the work on such candidates.
+// Limits the work for one page of search results. The page ends after this many candidates from
+// FtsQueries::exact, the query over the caller's conversations. A candidate is a message that the index
+// returns. Two kinds of candidate count towards the limit: hits, and messages that the caller cannot see.
+// The search skips a visible message whose date or text does not match, and does not count it. Only the time
+// limit for a page (SearchIndex::kPageTime) bounds the work on such messages.
 constexpr std::size_t kMaxExactCandidates = 5'000;
-// The same limit for the query over all conversations (FtsQueries::unscoped), which a search tries first.
+// A search first tries FtsQueries::unscoped, the query over all conversations. After this many candidates,
+// counted as above, the search switches to FtsQueries::exact.
 constexpr std::size_t kMaxUnscopedCandidates = 300;
 // The most profiles that a from: filter examines when it looks for a display name.
 constexpr std::size_t kMaxSenderCandidates = 2'000;
@@ -169,10 +171,10 @@ base::Result<Tags> conversation_tags(Store& store, AccountId caller, const std::
 // The two FTS5 queries for one search.
 struct FtsQueries {
   FtsQuery exact;  // Includes the filter for the conversations to search.
-  // The same query without the filter for the caller's conversations. Each conversation in that filter costs
-  // time, so this query is faster, and a search tries it first. But this query also matches messages that the
-  // caller cannot see, and those matches count towards kMaxUnscopedCandidates. If the search reaches that
-  // limit, it continues with `exact`. Nullopt if only `exact` can be used.
+  // Like `exact`, but without the filter for the conversations to search. Each conversation in that filter
+  // costs time, so `unscoped` is faster, and a search tries it first. But `unscoped` also matches messages
+  // that the caller cannot see, and those matches count towards kMaxUnscopedCandidates. If the search reaches
+  // that limit, it continues with `exact`. Nullopt if only `exact` can be used.
   std::optional<FtsQuery> unscoped;
 };
 
@@ -502,7 +504,9 @@ class SearchIndex::IndexFile {
   SearchShards shards_;
   IndexProgress progress_;
   std::size_t step_bytes_ = 0;  // Estimates the work done by the current call of advance().
-  MessageId purged_through_;    // The highest id that the current purge pass has covered.
+  // Successive calls of purge_step() purge the dirty shards in order of message id. This is the highest id
+  // that those calls have covered. It returns to zero when no dirty shard remains above it.
+  MessageId purged_through_;
 };
 
 SearchIndex::SearchIndex(std::string path, std::size_t shard_bytes)
@@ -640,7 +644,7 @@ base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountI
       const auto row = store.messages.find(id);
       const bool is_visible = row && can_see(store, caller, row->location);
       if (is_visible && !(dates.matches(*row) && has_matching_text(*row))) {
-        return continue_below(id);  // A wrong date or text does not count towards `max_rows`.
+        return continue_below(id);  // Skip this candidate without counting it towards `max_rows`.
       }
       if (max_rows-- == 0 || (is_visible && std::ssize(hits.items) == max_hits)) {
         below = id.next();

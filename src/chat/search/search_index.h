@@ -56,8 +56,8 @@ class SearchIndex {
   // index.
   void begin_recheck();
 
-  // Whether the file still contains words that advance() has removed from the search results. Returns false
-  // while the index is not open.
+  // Whether the index file still contains words that advance() has removed from the search results. Returns
+  // false while the index is not open.
   [[nodiscard]] bool needs_purge() const;
   // When advance() removes a message from the search results, the message's words stay in the file. Each call
   // of this function erases such words from one shard (see search_shards.h) and from SQLite's WAL. Returns

@@ -22,7 +22,8 @@ void charge_response_body(Response& response, service::ResponseBudget& response_
   } else {
     Response refusal = error_response(service::overloaded());
     refusal.close = response.close;
-    // Without the CORS headers, a browser would hide this error from the web app of another node.
+    // Keep the CORS headers. If the web app was loaded from another node, its request to this node is
+    // cross-origin, and without these headers the browser would hide the error from the web app.
     std::ranges::copy_if(response.headers, std::back_inserter(refusal.headers), [](const auto& header) {
       return header.first == "Access-Control-Allow-Origin" || header.first == "Vary";
     });

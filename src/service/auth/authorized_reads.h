@@ -1,9 +1,9 @@
-// Runs a handler's query on behalf of the caller (docs/protocol.md, rules 4 and 5). The caller's session and
-// admin rights are checked in the same read snapshot as the query runs in, so they cannot change between the
-// check and the query.
+// Runs a handler's query on behalf of the caller (docs/protocol.md, rules 4 and 5). The check of the caller's
+// session and admin rights uses the same read snapshot as the query, so neither the session nor the rights
+// can change between the check and the query.
 //
-// Unless stated otherwise, each function handles a failure by ending the API call with an error. The
-// function's callback then does not run. The functions may be called on any thread. Internal to src/service.
+// Unless stated otherwise, each function handles a failure by ending the API call with an error. The query
+// then does not run. The functions may be called on any thread. Internal to src/service.
 #pragma once
 
 #include <functional>
