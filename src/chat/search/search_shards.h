@@ -12,11 +12,14 @@
 // in the file. FTS5's secure-delete option removes them, but needs SQLite 3.42, and Parley also runs with
 // SQLite 3.40.
 //
-// When a shard other than the last is full or has been purged, it gets a TermFilter of its words and tags, so
-// that a search can skip the shard without an FTS5 query. Adding any terms to the shard invalidates the
-// filter. A search must query every shard that has no valid filter, such as the last shard, or a shard in
-// which a message was replaced since its last purge. Filters are stored in the file, and a filter stays in
-// memory once a search has needed it.
+// A shard can have a TermFilter, so that a search can skip the shard without an FTS5 query. A TermFilter is a
+// Bloom filter of the shard's words and tags. (A tag is an artificial word that identifies, for example, a
+// message's sender.) A shard gets a filter when it is full and the next shard is started. A purge also builds
+// a filter for each shard that it writes, except for the last shard of the index.
+//
+// Adding any terms to a shard invalidates its filter. A search must query every shard that has no valid
+// filter, such as the last shard, or a shard in which a message was replaced since its last purge. Filters
+// are stored in the database file, and a filter stays in memory once a search has needed it.
 //
 // The caller owns the transaction, and must discard this object after a rollback.
 #pragma once
@@ -43,7 +46,7 @@ struct SearchEntry {
 
 class SearchShards {
  public:
-  // A new shard starts once the last shard takes an estimated `shard_bytes` in the file.
+  // A new shard starts once the last shard's estimated size on disk reaches `shard_bytes`.
   SearchShards(SQLite::Database& db, std::size_t shard_bytes);
   ~SearchShards();
   SearchShards(const SearchShards&) = delete;
@@ -62,15 +65,19 @@ class SearchShards {
   // Returns the ids of up to `max_count` indexed messages that are older than `below`, newest first.
   [[nodiscard]] std::vector<MessageId> newest_ids(MessageId below, std::size_t max_count);
   // Calls `take` for the matches of `query` with an id in (above, below), newest first, until `take` returns
-  // false. A few of those messages may match only `query.fast_part`, so the caller must check their text. If
-  // `between_shards` is given, it is called before moving on to an older shard, with the lowest id of the
-  // shard just searched. It can end the search by returning false.
+  // false. `take` may also receive a few messages that do not match all of `query`, because the search skips
+  // `query.slow_part` in a shard where `query.fast_part` leaves only a few candidates. The caller must
+  // therefore check the text of each message.
+  //
+  // If `between_shards` is given, it is called before moving on to an older shard, with the lowest id of the
+  // shard just searched. `between_shards` can end the search by returning false.
   void for_each_match(const FtsQuery& query, MessageId above, MessageId below,
                       const std::function<bool(MessageId)>& take,
                       const std::function<bool(MessageId)>& between_shards = {});
 
-  // Returns the first message id of the first dirty shard that starts after `after`, or nullopt if none does.
-  // A shard is dirty if it may still hold the words of deleted messages, and so needs a purge.
+  // Finds the oldest dirty shard that starts after `after`, and returns the message id at which that shard
+  // starts. Returns nullopt if there is no such shard. A shard is dirty if it may still hold the old words of
+  // replaced or erased messages, and so needs a purge.
   [[nodiscard]] std::optional<MessageId> next_dirty(MessageId after) const;
   // Purges the shard that starts at `first`, by rewriting it and any filter that it has. A shard that has
   // grown too large is split. Returns the highest id of the messages that were kept. If no message remains,
@@ -78,9 +85,9 @@ class SearchShards {
   MessageId purge(MessageId first);
   // Whether add_missing_filter() has work left. Shards lack filters if an older Parley release wrote them.
   [[nodiscard]] bool lacks_filters() const { return !awaiting_filter_.empty(); }
-  // Removes the newest shard from the list of shards that wait for a filter, and normally builds its filter.
-  // A purge builds filters too. This method therefore skips a shard that a purge has already replaced, and a
-  // shard that is dirty and thus due for a purge. Requires lacks_filters().
+  // Removes the newest shard from the list of shards that wait for a filter, and builds that shard's filter.
+  // Builds nothing if the shard has been purged in the meantime, or is dirty and thus due for a purge,
+  // because a purge builds filters too. Requires lacks_filters().
   void add_missing_filter();
   // Stores the shards' sizes and dirty flags. Call it before each commit.
   void save();
@@ -99,8 +106,8 @@ class SearchShards {
   const std::size_t shard_bytes_;
   Statements sql_{db_, kAnyFormat, kAnyFormat};
   std::map<MessageId, std::unique_ptr<Shard>> shards_;  // Keyed by the first message id of each shard.
-  // The first message ids, in ascending order, of the shards that had no valid filter when the file was
-  // opened. The last shard is left out, because it is still growing and gets its filter when it is full.
+  // The first message ids, in ascending order, of the shards that had no valid filter when this object was
+  // constructed. The last shard is left out, because it is still growing and gets its filter when it is full.
   std::vector<MessageId> awaiting_filter_;
   std::uint64_t last_number_ = 0;
 };

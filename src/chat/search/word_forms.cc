@@ -61,8 +61,8 @@ class EnglishStemmer {
 std::set<std::string> possible_roots(std::string_view word) {
   std::set<std::string> roots;
   for (const Ending& ending : kEndings) {
-    // The minimum of kMinRootLetters applies to the whole word here. The root only needs one letter: for
-    // example, removing the ending from "ties" or "tying" can leave just "t".
+    // Despite its name, kMinRootLetters is the minimum length of the whole word here. The root may be a
+    // single letter: for example, removing the ending from "ties" or "tying" can leave just "t".
     if (word.size() > std::max(ending.letters.size(), kMinRootLetters - 1) &&
         word.ends_with(ending.letters)) {
       const std::string_view root = word.substr(0, word.size() - ending.letters.size());

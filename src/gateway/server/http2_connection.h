@@ -3,8 +3,8 @@
 // streams. Work for the connection runs as tasks in the EventLoop's queues. If several such tasks are queued,
 // their output is collected and written together.
 //
-// The connection is kept alive by the Listener and by pending waits on its socket. Used only on the network
-// thread.
+// The Listener, queued tasks and pending waits on the socket own this object through shared pointers.
+// Used only on the network thread.
 #pragma once
 
 #include <nghttp2/nghttp2.h>
@@ -50,9 +50,9 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   // Schedules a write after the connection's queued tasks of `task_kind`, so that their output shares one
   // write.
   void schedule_flush(TaskKind task_kind = TaskKind::requests);
-  // A stream calls this from wake(), when its outbox has new messages or has finished. Writes the pending
-  // output to the socket. If more stream tasks of this connection are queued, schedules one write after them
-  // instead. A write may close the connection and its streams.
+  // Writes the pending output to the socket. If this connection has more tasks of TaskKind::streams queued,
+  // schedules one write after those tasks instead. A write may close the connection and its streams.
+  // Http2Stream::wake() calls this method when a stream has new messages in its outbox or has ended.
   void flush_after_wake();
   enum class BulkKind : std::uint8_t { large_response, download };
   // Lowers a stream's priority, so that the data of ordinary calls is sent first. Ignores the priority that

@@ -26,8 +26,8 @@ Response RedirectPort::response_to(const Request& request) {
   if (!is_read || is_from_program(request)) {
     return make_rejection(request, 400, tls_only());
   }
-  // The client chooses only the path and the query. Its Host header is ignored, so that nobody can use this
-  // node to redirect to another site.
+  // Redirect the client to https. Only the path and the query of the new URL come from the request. The
+  // request's Host header is ignored, so that nobody can use this node to redirect to another site.
   const std::string rest = request.path + (request.query.empty() ? "" : "?" + request.query);
   const bool keeps_path =
       rest.starts_with(target_.path) && std::ranges::all_of(rest, [](char c) { return c > ' ' && c <= '~'; });

@@ -20,10 +20,12 @@ namespace parley::service {
 void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat format,
                     std::move_only_function<void()> then);
 
-// Returns the call's origin (its address and program), for a command in which the origin is optional. An
-// Origin also has the field `format`: applying the command raises the state to that format. This function
-// sets the field to the newest state format that all members support. Returns nullopt if that format is too
-// old to store origins.
+// Returns the call's origin (its address and program), for a command in which the origin is optional. Returns
+// nullopt unless all members are known to support a state format that can store origins.
+//
+// An Origin also serves to upgrade the state early, before a feature needs the newer format. This function
+// sets Origin::format to the newest state format that all members support. Applying the command then raises
+// the state to that format.
 [[nodiscard]] std::optional<chat::Origin> origin_if_supported(const CallBase& call);
 
 }  // namespace parley::service
