@@ -1,4 +1,4 @@
-// Tests the admin's "Health" tab while a node is stopped and started again.
+// Tests the admin's "Health" tab while a node is stopped and started again, and without a majority.
 import { audit } from './support/axe';
 import { expect, test } from './support/test';
 
@@ -35,4 +35,11 @@ test('an admin sees which node is down and what to do, on a phone in both themes
 
   await cluster.startNode(3);
   await expect(nodes.last()).toContainText('free of', { timeout: 30_000 });
+
+  // An admin who loads the web app while the cluster has no majority can still open the tab.
+  await Promise.all([cluster.kill(2), cluster.kill(3)]);
+  await page.reload();
+  await page.getByRole('button', { name: 'Manage', exact: true }).click();
+  await page.getByRole('radio', { name: 'Health' }).click();
+  await expect(findings.filter({ hasText: 'Node 2 does not respond' })).toBeVisible();
 });

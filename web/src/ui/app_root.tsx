@@ -129,14 +129,14 @@ function Shell() {
   const { people } = useTeam();
   useEffect(() => pollPresence(people), [people]);
   // In every tab except the leader tab, `connection` gets a new value with every heartbeat. The effect below
-  // depends on `isLive` instead, which a heartbeat leaves unchanged, so the effect does not run again at
-  // every heartbeat.
-  const isLive = useComputed(() => view.app.connection.value.kind === 'live');
+  // depends on `connectionKind` instead, which a heartbeat leaves unchanged, so the effect does not run
+  // again at every heartbeat.
+  const connectionKind = useComputed(() => view.app.connection.value.kind);
   useSignalEffect(() => {
     // The admin status is looked up by account name. A rename gives `session` a new value, so this effect
     // then runs again and repeats the lookup.
-    if (isLive.value && view.app.session.value.kind === 'signed_in')
-      void view.app.access.refreshAdminStatus();
+    const isConnected = connectionKind.value === 'live' || connectionKind.value === 'read_only';
+    if (isConnected && view.app.session.value.kind === 'signed_in') void view.app.access.refreshAdminStatus();
   });
   useWindowEvents();
   useEffect(preloadWithoutServiceWorker, []);

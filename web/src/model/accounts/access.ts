@@ -5,7 +5,7 @@ import { computed, signal, type ReadonlySignal, type Signal } from '@preact/sign
 
 import type { FailoverCaller } from '../../api/failover_caller';
 import * as api from '../../gen/parley/v1/api_pb';
-import { dateOf } from '../common/cluster_reader';
+import { ClusterReader, dateOf } from '../common/cluster_reader';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
 import type { Access, Admin, ChatInfo, Link, Session } from '../contract/accounts';
 import type { Person } from '../contract/common';
@@ -54,6 +54,8 @@ export function createAccess(
     return chat.peek() ?? { registration: 'open', hasNoAccounts: false, name: '' };
   };
   const adminId = signal<bigint | null>(null); // The account that is known to be an admin.
+  // The reader falls back to a stale read, because an admin needs the Health tab most when there is no majority.
+  const reader = new ClusterReader(caller, () => false);
   return {
     chatInfo,
     chatName,
@@ -77,7 +79,7 @@ export function createAccess(
       const checkedSession = session.peek();
       if (checkedSession.kind !== 'signed_in') return;
       const isAdmin = await toOutcome(
-        caller.read(accounts.getAccount, { name: checkedSession.name }),
+        reader.read(accounts.getAccount, (stale) => ({ name: checkedSession.name, stale })),
         ({ standing }) => standing === api.Standing.ADMIN,
       );
       if (isAdmin.ok && checkedSession.id === accountIdOf(session.peek()))
