@@ -46,6 +46,7 @@ async function expectCodesStayOpen(page: Page): Promise<void> {
   await page.mouse.click(1, 1);
   for (let count = 0; count < 3; ++count) await page.keyboard.press('Escape');
   await expect(dialog.getByRole('alert')).toContainText('Save your codes first');
+  await page.keyboard.press('Control+k');
   await press(dialog, 'Close');
   await dialog.evaluate((element: HTMLDialogElement) => element.close()); // As a repeated Back gesture does.
   await expect(codeList(page).first()).toBeVisible();

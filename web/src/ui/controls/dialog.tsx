@@ -46,15 +46,17 @@ export function useKeepDialogOpen(warn: () => void): void {
     if (!insteadOfClosing) return undefined;
     // Browsers let a page cancel the dialog's `cancel` event only once in a row, so cancel the key press itself.
     const onKeyDown = (event: KeyboardEvent): void => {
+      // The app's shortcuts, such as Ctrl-K, would replace the dialog. The browser's own shortcuts still work.
+      if (event.ctrlKey || event.metaKey) event.stopPropagation();
       if (event.key !== 'Escape') return;
       event.preventDefault();
       warn();
     };
     insteadOfClosing.current = warn;
-    document.addEventListener('keydown', onKeyDown);
+    document.addEventListener('keydown', onKeyDown, { capture: true });
     return () => {
       insteadOfClosing.current = undefined;
-      document.removeEventListener('keydown', onKeyDown);
+      document.removeEventListener('keydown', onKeyDown, { capture: true });
     };
   }, [insteadOfClosing, warn]);
 }
