@@ -22,9 +22,9 @@ constexpr milliseconds kGracePeriod{3'000};
 // slow.
 constexpr milliseconds kFarBehindAge{6'000};
 constexpr milliseconds kProbeTimeout{1'500};
-// One round of probes tries all servers except the watched one, or the only server. The pause between two
-// rounds starts at kFirstProbePause, and doubles up to kMaxProbePause. As long as no probed server is
-// writable and up to date, the watch stays at its current node.
+// One round of probes tries all servers except the watched one. If there is only one server, a round tries
+// that server. The pause between two rounds starts at kFirstProbePause, and doubles up to kMaxProbePause. As
+// long as no probed server is writable and up to date, the watch stays at its current node.
 constexpr milliseconds kFirstProbePause{500};
 constexpr milliseconds kMaxProbePause{4'000};
 

@@ -119,7 +119,8 @@ TEST_F(CliCluster, ExitCodeDistinguishesRefusedUnavailableAndUnknown) {
   EXPECT_EQ(operations_.back(), (node::AdminOperation(node::RemoveNode{base::NodeId(3), true})));
   const auto transfer = run({"transfer", "3"});
   EXPECT_EQ(transfer.exit_code, 4);
-  EXPECT_THAT(lines_of(transfer.err), ElementsAre(HasSubstr("node 3 did not become the leader in time")));
+  EXPECT_THAT(lines_of(transfer.err),
+              ElementsAre(HasSubstr("node 3 was not seen to become the leader in time")));
   EXPECT_THAT(run({"transfer", "3", "--json"}).err, HasSubstr("END_NOT_SEEN"));
 }
 

@@ -93,8 +93,8 @@ class TeamCommands(unittest.TestCase):
         self.assertEqual(bob.activity(), [("REPLY", reply), ("MENTION", mention)])
         self.assertRegex(bob.run("activity"), rf"^reply +unread +\[{reply}\].*\nmention +unread +\[{mention}\].*{re.escape(ESCAPED)}\n$")
         retry = request_id()
-        self.assertRegex(bob.run("activity", "--mark-read", f"{mention},999999", "--request-id", retry),
-                         rf"^marked as read: {mention}\nnot marked, .*: 999999; .*\n$")
+        self.assertEqual(bob.run("activity", "--mark-read", f"{mention},999999", "--request-id", retry), f"marked as read: {mention}\n")
+        self.assertRegex(bob.errors, "not marked, .*: 999999;")
         self.assertEqual(bob.activity("--unread"), [("REPLY", reply)])
         self.assertEqual(bob.run("activity", "--mark-read", "all"), "marked all activity as read\n")
         self.assertEqual(bob.activity("--unread"), [])

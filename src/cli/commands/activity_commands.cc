@@ -79,7 +79,7 @@ void print_marked_items(const std::vector<std::uint64_t>& ids,
     print_line("marked as read: " + id_list(marked));
   }
   if (!ignored.empty()) {
-    print_line(fmt::format(
+    print_diagnostic(fmt::format(
         "not marked, because you have no such unread mention or reply: {}; see parley activity --unread",
         id_list(ignored)));
   }

@@ -246,7 +246,7 @@ ExitCode set_sso(RpcHelper& rpc, const AdminLoginArgs& args) {
   auto outcome = rpc.write_silently<v1::SetSsoProviderResponse>(request);
   if (auto* const refused = std::get_if<client::Refused>(&outcome)) {
     name_option_instead_of_field(refused->error);
-  } else {
+  } else if (std::holds_alternative<client::Done<v1::SetSsoProviderResponse>>(outcome)) {
     warn_about_sso_change(*settings, request, rpc.context().json());
   }
   return rpc.context().finish_write(outcome, [&url](const v1::SetSsoProviderResponse&) {

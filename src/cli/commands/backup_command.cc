@@ -41,7 +41,7 @@ ExitCode report_backup(const CliContext& context, const std::string& file, const
         fmt::format("{} ({}) can be restored and contains all messages, but it lacks some uploaded files "
                     "because they could not be read; run `parley cluster verify`, and `parley cluster "
                     "file-store` if the cluster has a file store, and repeat the backup. If files are still "
-                    "lacking, `parley cluster export` names them",
+                    "lacking, `parley cluster export` names up to five of them",
                     file, backup::describe(contents))));
   }
   print(context.json()

@@ -128,8 +128,9 @@ ExitCode transfer_leadership(CliContext& context, const ClusterArgs& args) {
       [](const v1::TransferLeadershipResponse& response) {
         return fmt::format("node {} is now the leader", response.leader_id());
       },
-      args.id == 0 ? "no other node became the leader in time"
-                   : fmt::format("node {} did not become the leader in time, and may be down", args.id));
+      args.id == 0
+          ? "this node did not see another node become the leader in time"
+          : fmt::format("node {} was not seen to become the leader in time, and may be down", args.id));
 }
 
 // Returns true if the node is running and has not finished checking its files. A node counts as running if it

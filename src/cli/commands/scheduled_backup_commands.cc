@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <memory>
@@ -17,7 +16,7 @@
 #include "cli/commands/program.h"
 #include "cli/context/admin_socket.h"
 #include "cli/context/node_settings.h"
-#include "health/delivery_diagnosis.h"
+#include "cli/context/unreadable_keys.h"
 
 namespace parley::cli {
 namespace {
@@ -194,16 +193,6 @@ ExitCode run_backups_command(CliContext& context, const BackupsArgs& args) {
   return back_up_now(context, data_folder_for(args, *settings));
 }
 
-// Returns true if the node reports that the cluster cannot decrypt its keys for push, webhooks and logins.
-// That is the only finding about push or webhooks that counts as an error (see health::diagnose_delivery()).
-bool reports_unreadable_keys(client::AdminClient& admin, const client::AdminCallOptions& call) {
-  const auto response = admin.read<v1::GetHealthResponse>(v1::GetHealthRequest(), call);
-  return response && std::ranges::any_of(response->findings(), [](const v1::Finding& finding) {
-           return finding.severity() == v1::SEVERITY_ERROR && (finding.subject() == health::kPushSubject ||
-                                                               finding.subject() == health::kWebhooksSubject);
-         });
-}
-
 ExitCode confirm_restore(CliContext& context, const std::string& data) {
   auto admin = connect_to_local_node(context, data);
   if (!admin) {
@@ -214,9 +203,13 @@ ExitCode confirm_restore(CliContext& context, const std::string& data) {
                                       .stop = context.call_options(progress).stop};
   // The response does not say whether the call replaced the keys, so check the keys before and after the
   // call.
-  const bool were_keys_unreadable = reports_unreadable_keys(*admin, call);
+  const auto check_for_unreadable_keys = [&] {
+    const auto health = admin->read<v1::GetHealthResponse>(v1::GetHealthRequest(), call);
+    return health ? base::Result<bool>(reports_unreadable_keys(*health)) : std::unexpected(health.error());
+  };
+  const base::Result<bool> before = check_for_unreadable_keys();
   const auto outcome = admin->write<v1::ConfirmRestoreResponse>(v1::ConfirmRestoreRequest(), call);
-  const bool are_keys_unreadable = were_keys_unreadable && reports_unreadable_keys(*admin, call);
+  const base::Result<bool> after = before.value_or(false) ? check_for_unreadable_keys() : before;
   progress.end();
   const ExitCode code = context.finish_write(outcome, [](const v1::ConfirmRestoreResponse& response) {
     print_line(response.was_unconfirmed()
@@ -226,23 +219,26 @@ ExitCode confirm_restore(CliContext& context, const std::string& data) {
   if (code != ExitCode::done) {
     return code;
   }
-  if (are_keys_unreadable) {
+  if (!after) {
+    print_warning("KEYS_NOT_CHECKED",
+                  "this command could not check whether the cluster had to replace its keys for push, "
+                  "webhooks and logins; the node's log has a warning if it did",
+                  context.json());
+  } else if (*after) {
     print_warning(
         "KEYS_UNREADABLE",
         "this cluster still cannot decrypt its keys for push, webhooks and logins; if a CA rotation is in "
         "progress, run this command again after the rotation to replace the keys",
         context.json());
-  } else if (were_keys_unreadable) {
-    print_warning("KEYS_REPLACED",
-                  "this cluster could not decrypt its keys for push, webhooks and logins, and has replaced "
-                  "them. If you use "
-                  "single sign-on, enter the client secret again with parley admin sso set "
-                  "--client-secret-file FILE. Run "
-                  "parley admin hook rotate ID for every outgoing hook and slash command. People who use an "
-                  "authenticator app need a recovery "
-                  "code, a passkey or parley admin reset-second-factor. Browsers get pushes again when the "
-                  "web app is next opened.",
-                  context.json());
+  } else if (*before) {
+    print_warning(
+        "KEYS_REPLACED",
+        "this cluster could not decrypt its keys for push, webhooks and logins, and has replaced them. If "
+        "you use single sign-on, enter the client secret again with parley admin sso set "
+        "--client-secret-file FILE. Run parley admin hook rotate ID for every outgoing hook and slash "
+        "command. People who use an authenticator app need a recovery code, a passkey or parley admin "
+        "reset-second-factor. Browsers get pushes again when the web app is next opened.",
+        context.json());
   }
   return code;
 }

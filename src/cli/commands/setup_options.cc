@@ -133,7 +133,7 @@ std::vector<Option> main_setup_options(SetupArgs& args) {
            .excludes = "--restore"},
           {.name = "--start-over",
            .help = "Stop this machine's node and set its data aside first; nothing is deleted. Without "
-                   "--join or --restore, the machine leaves its cluster and begins a new, empty chat",
+                   "--join or --restore, the machine then begins a new, empty chat",
            .parse = flag_into(args.request.starts_over)},
           {.name = "--wait",
            .value_name = "SECONDS",

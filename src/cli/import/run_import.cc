@@ -101,7 +101,8 @@ class ImportRun {
                       "all their messages and private conversations. If they are not the same person, {}.",
                       fmt::join(people, ", "), account,
                       summary_.is_dry_run ? "correct --link before you import"
-                                          : "restore a backup from before the import"));
+                                          : "the only way back is to restore a backup from before the "
+                                            "import, which loses everything written since that backup"));
     }
     // A person in the export may have the name of an existing account. The operator must decide before the
     // import whether that account is the same person's, because two accounts cannot be merged later.

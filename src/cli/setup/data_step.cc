@@ -117,8 +117,9 @@ std::string advice_on_starting_over(const Request& request) {
     return "To replace what is on this machine, add --start-over, which stops the node and sets its data "
            "aside without deleting it";
   }
-  return "Add --start-over only if you want a new, empty chat: this machine then leaves its cluster, and its "
-         "old data is set aside without being deleted";
+  return "Add --start-over only if you want a new, empty chat. The old data is then set aside without being "
+         "deleted. If other nodes continue the old chat, they count this machine as a member until you run "
+         "`parley cluster remove` there";
 }
 
 base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machine) {

@@ -5,9 +5,9 @@
 #include "base/limits.h"
 #include "base/net/unix_socket.h"
 #include "base/os/file_descriptor.h"
+#include "cli/context/unreadable_keys.h"
 #include "cli/terminal/output.h"
 #include "client/admin_client.h"
-#include "health/delivery_diagnosis.h"
 
 namespace parley::cli::setup {
 namespace {
@@ -116,16 +116,9 @@ base::Result<bool> LocalNode::is_rehearsal() const {
 }
 
 base::Result<bool> LocalNode::is_rehearsal_with_unreadable_keys() const {
-  // A rehearsal sends no pushes and calls no hooks, so no delivery can fail. If a rehearsal reports an error
-  // about push or webhooks, the error therefore means that the cluster cannot decrypt its keys for those
-  // features (see health::diagnose_delivery()).
-  const auto is_delivery_error = [](const v1::Finding& finding) {
-    return finding.severity() == v1::SEVERITY_ERROR &&
-           (finding.subject() == health::kPushSubject || finding.subject() == health::kWebhooksSubject);
-  };
   return call_local_node<v1::GetHealthResponse>(
-      data_folder_, stop_, v1::GetHealthRequest(), [&is_delivery_error](const auto& response) {
-        return response.restore_unconfirmed() && std::ranges::any_of(response.findings(), is_delivery_error);
+      data_folder_, stop_, v1::GetHealthRequest(), [](const auto& response) {
+        return response.restore_unconfirmed() && reports_unreadable_keys(response);
       });
 }
 

@@ -381,7 +381,8 @@ void warn_if_file_store_is_affected(const Request& request, const Machine& machi
          fmt::format("the file store at {} uses the same S3 settings as the backups, and this command "
                      "changes {}. Uploads and downloads on this node will fail unless the new values also "
                      "work for the file store. Check that with `parley cluster file-store`, and if it "
-                     "reports a problem, run `parley setup` with the previous values",
+                     "reports a problem, run `parley setup` with the previous values. If a setting was not "
+                     "set before, delete it from the settings file and restart the node",
                      plan.settings.at("file-store"), fmt::join(changed, ", "))});
   }
 }

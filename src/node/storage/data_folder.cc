@@ -328,9 +328,9 @@ void limit_sqlite_wal(wal::FileSystem& files, const std::string& path, chat::Sta
 constexpr const char* kUnusableLogAdvice =
     "If the other nodes have a majority, run parleyd once with --set-aside and the node's usual --config or "
     "--data, and then start the node again. Unless its --join or --cluster already names another node, add "
-    "its --id and --join, so that it does not begin a new chat. If the other nodes have no majority, follow "
-    "\"Recover from a disaster\" in the manual with one of them. If there is no other node, restore a "
-    "backup.";
+    "its --id and --join, so that it does not begin a new chat. If the other nodes have no majority, start "
+    "those that are stopped. If they are gone for good, or there is no other node, see \"Recover from a "
+    "disaster\" in the manual.";
 
 // Explains why the log in the data folder `path` could not be opened.
 std::string describe_log_error(const std::string& path, const wal::OpenError& error) {
