@@ -104,9 +104,9 @@ void FtsQuery::add_phrase(const SearchQuery::Phrase& phrase) {
       if (at > 0) {
         // A search for "in the*" must match both "in the" and "in theory". Their pair terms differ, because
         // pair_term() uses a separate range of hash values if both words have at most 3 bytes. So also accept
-        // the term for a longer second word. To compute that term, append 'x' to the prefix. "in thex" has
-        // the same term as "in theory", because only the first 3 bytes of the second word are hashed, and a
-        // prefix always has at least 3 bytes.
+        // the term for a longer second word. To compute that term, append 'x' to the prefix. Any longer word
+        // gives the same term, because only the first 3 bytes of the second word are hashed, and a prefix
+        // always has at least 3 bytes.
         append_operand(pair, "OR",
                        pair_term(words[at - 1], std::string(words[at]) + 'x', TextLength::short_text));
       }
