@@ -234,7 +234,8 @@ build_replay_program() (
     --no-warn-unused-cli >/dev/null
   ninja -C build/release -j "$CPU_COUNT" replay_log
 )
-# Replays the recorded logs with each earlier release, in every state format that the release knows.
+# Replays the pairs of log and state format in state_hashes.txt with each earlier release, and compares the state
+# hashes. Skips the formats that a release does not know.
 soak_replay() {
   local release commit newest_format log format expected actual folder passed=0 failed=0
   require_packages old_releases

@@ -5,7 +5,8 @@
 //
 // If the client has only one server, MajorityProbe asks that server, because it may be a load balancer. If
 // the response is good but the next heartbeat is still bad, the two came from different nodes, and the watch
-// should open a new stream at the same address.
+// should open a new stream at the same address. This works only if the balancer routes each call separately,
+// because the probe and the streams share one connection.
 //
 // Each stream of a Watch has one probe, which shares the stream's completion queue. Used only on the watch's
 // thread. Internal to src/client.

@@ -30,7 +30,7 @@ class Metrics;
 
 struct GatewayOptions {
   base::Address listen;  // With port 0, the system chooses the port.
-  // An optional second address on which the gateway listens. It is the one that is advertised to API clients.
+  // An optional second address on which the gateway listens, for API clients (the setting `client`).
   std::optional<base::Address> clients;
   base::WebAddress advertise;  // The address that browsers use. An empty host means the same as `listen`.
   std::vector<base::IpNetwork> proxies;  // Proxies whose X-Forwarded-For header is trusted.

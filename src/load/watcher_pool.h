@@ -21,8 +21,8 @@ namespace parley::load {
 inline constexpr std::chrono::milliseconds kDefaultSilenceLimit{6'000};
 
 struct WatcherPoolOptions {
-  // The addresses of the nodes. Each may name any port of its node that serves HTTP. The streams are spread
-  // evenly over the nodes.
+  // The addresses of the nodes. Each may name any port of its node that serves HTTP. The streams start
+  // evenly spread over the nodes. A stream that loses its connection moves to a random other node.
   std::vector<base::Address> servers;
   std::optional<tls::Trust> tls;
   std::vector<Account> accounts;

@@ -124,8 +124,8 @@ TEST_F(CommandLine, HintAboutTextNamesTheCommandsOwnArguments) {
   EXPECT_THAT(parse_words({"send", "7", "hi", "--jsn"}).error, HasSubstr("parley send ID -- TEXT"));
 }
 
-// If the first or last word of the message looks like an option, it must not be sent as text. The error
-// explains how to send such a word literally, after "--".
+// If the first or last word of the message looks like an option that the command does not have, the parser
+// rejects it as a likely typo. The error explains how to send such a word literally, after "--".
 TEST_F(CommandLine, RejectsLikelyMistypedOption) {
   for (const std::vector<std::string>& words : {std::vector<std::string>{"send", "bob", "-hello"},
                                                 {"send", "bob", "hi", "--jsn"},

@@ -1,4 +1,4 @@
-// Tests of threads, and of the other state of an open room: drafts, scroll positions, joins and typing.
+// Tests of threads, and of the other state of the room on screen: drafts, scroll positions, joins and typing.
 import { create } from '@bufbuild/protobuf';
 import { expect, test } from 'vitest';
 

@@ -53,8 +53,8 @@ class AddresseeChange {
     return accounts;
   }
 
-  // Returns how many activity items can change for one account. A mention in a thread counts twice, because
-  // it can also make the account follow the thread, which creates a second item.
+  // Returns how many activity items can change for one account. In a thread, a mention by name counts twice,
+  // because it can also make the account follow the thread, which creates a second item. @all counts once.
   [[nodiscard]] std::size_t items_per_account(ChangeAudience audience) const {
     return audience == ChangeAudience::individuals && !after_.thread.is_none() ? 2 : 1;
   }

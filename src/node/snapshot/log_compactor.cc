@@ -12,7 +12,8 @@ constexpr std::uint64_t kCompactionsPerRetention = 16;
 // size.
 constexpr std::uint64_t kLowSpaceRetention_bytes = 32ULL * 1024 * 1024;
 
-// Returns the highest index that this node and all reachable peers have stored.
+// On a leader, returns the highest index that this node and its recently active peers have all stored. Any
+// other node tracks no peers, so the result is then the node's own stored index.
 raft::Index lowest_match_index(const raft::Core& core) {
   raft::Index lowest = core.stored_index();
   for (const raft::PeerStatus& peer : core.status().peers) {

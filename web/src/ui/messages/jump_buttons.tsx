@@ -1,5 +1,5 @@
 // The buttons that jump to the newest message, to the first unread one, to the next mention, and to a
-// thread with unread direct messages.
+// thread with unread direct messages. Also the button that marks all messages as read.
 import { batch } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 import type { Timeline } from '../../model/contract/messages';
