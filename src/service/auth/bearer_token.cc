@@ -44,7 +44,7 @@ base::Result<chat::SessionHash> session_from_token(const node::ChatNode& node,
   if (!session) {
     return std::unexpected(
         unauthenticated("TOKEN_MALFORMED",
-                        "The token is mistyped or belongs to another cluster. Log in again. For a bot, "
+                        "The token is mistyped or belongs to another cluster; log in again. For a bot, "
                         "check that the token was copied completely, or ask an admin for a new one."));
   }
   return *session;
