@@ -64,7 +64,6 @@ class RoundTrip(ProgramTest):
                                        for options in (["--dry-run"], [], []))
         self.assertEqual(predicted, actual | {"dryRun": True, "nextSteps": []})
         self.assertEqual((set(repeated["counts"].values()), repeated["alreadyImported"]), ({0}, {"people": 6, "messages": 13}))
-        self.assertEqual(repeated["changed"], [])
         self.parley("cluster", "verify", "--data", follower)
         self.parley("cluster", "export", "second", "--data", follower, "--require-majority")
         self.assertEqual(conversations_without_ids(self.folder / "second"), conversations_without_ids(self.folder / "first"))
@@ -112,8 +111,9 @@ class OneNode(ProgramTest):
 
         # Reading this export always changes a message, because the message has a control character.
         later = SLACK | {"küche/2024-01-02.json": json.dumps([{"user": "U1", "ts": "1704200000.000100", "text": "a\ab"}]).encode()}
-        self.assertRegex(self.run_import(later), "may include some .*\n\nChanged:\n  Messages from which control")
-        self.assertIn("Changed:\n  Nothing\n", self.run_import(later))
+        # The second run adds nothing. It still lists the change, because the first run could have failed before its report.
+        for _ in range(2):
+            self.assertRegex(self.run_import(later), "may include some .*\n\nChanged:\n  Messages from which control")
 
     def test_operator_must_decide_about_messages_that_would_expire(self):
         self.admin("retention", "30", "--yes")

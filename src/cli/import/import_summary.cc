@@ -59,25 +59,13 @@ std::vector<ImportCountRow> import_count_rows(const importer::Counts& counts) {
           {"largestFileBytes", "  largest", counts.largest_file_bytes, true}};
 }
 
-bool adds_nothing(const importer::Counts& counts) {
-  return std::ranges::all_of(import_count_rows(counts),
-                             [](const ImportCountRow& row) { return row.value == 0; });
-}
-
-// Returns true if the summary lists the findings with this reason under `effect`. Most changes are recorded
-// while the export is read, before it is known which parts are already imported. An import that adds nothing
-// has made none of those changes.
-bool is_listed(const ImportSummary& summary, importer::Reason reason, importer::Effect effect) {
-  return describe(reason).effect == effect &&
-         (effect == importer::Effect::skipped || !adds_nothing(summary.counts));
-}
-
 std::string import_counts_text(const importer::Counts& counts) {
-  if (adds_nothing(counts)) {
+  const std::vector<ImportCountRow> rows = import_count_rows(counts);
+  if (std::ranges::all_of(rows, [](const ImportCountRow& row) { return row.value == 0; })) {
     return "  No new people, conversations or messages\n";
   }
   std::string text;
-  for (const ImportCountRow& row : import_count_rows(counts)) {
+  for (const ImportCountRow& row : rows) {
     const bool is_detail =
         row.label.starts_with(' ') || row.json_key == "linkedPeople" || row.json_key == "archivedRooms";
     if (!is_detail || row.value != 0) {
@@ -111,21 +99,21 @@ std::string import_finding_text(importer::Reason reason, const importer::Report:
   return text;
 }
 
-std::string import_findings_text(const ImportSummary& summary, importer::Effect effect) {
+std::string import_findings_text(const importer::Report& report, importer::Effect effect) {
   std::string text;
-  for (const auto& [reason, finding] : summary.report.findings()) {
-    if (is_listed(summary, reason, effect)) {
+  for (const auto& [reason, finding] : report.findings()) {
+    if (describe(reason).effect == effect) {
       text += import_finding_text(reason, finding);
     }
   }
   return text.empty() ? "  Nothing\n" : text;
 }
 
-std::string import_findings_json(const ImportSummary& summary, importer::Effect effect) {
+std::string import_findings_json(const importer::Report& report, importer::Effect effect) {
   std::vector<std::string> objects;
-  for (const auto& [reason, finding] : summary.report.findings()) {
+  for (const auto& [reason, finding] : report.findings()) {
     const importer::ReasonDescription description = describe(reason);
-    if (!is_listed(summary, reason, effect)) {
+    if (description.effect != effect) {
       continue;
     }
     std::vector<std::string> subjects;
@@ -154,14 +142,12 @@ std::string import_summary_text(const ImportSummary& summary) {
         "its messages.\n",
         base::escape_line(summary.source), fmt::group_digits(counts.known_people),
         fmt::group_digits(counts.known_messages));
-    text += adds_nothing(counts)
-                ? ""
-                : "The changes below may include some that those imports have already made.\n";
+    text += "The changes below may include some that those imports have already made.\n";
   }
   text += fmt::format("\n{}:\n{}\n{}:\n{}", summary.is_dry_run ? "It would change" : "Changed",
-                      import_findings_text(summary, importer::Effect::changed),
+                      import_findings_text(summary.report, importer::Effect::changed),
                       summary.is_dry_run ? "It would skip" : "Skipped",
-                      import_findings_text(summary, importer::Effect::skipped));
+                      import_findings_text(summary.report, importer::Effect::skipped));
   text += summary.is_dry_run ? "\nThis was a dry run, so nothing was imported." : "\nThe import is complete.";
   for (const std::string& step : summary.next_steps) {
     text += "\n" + base::escape_line(step);
@@ -183,8 +169,8 @@ std::string import_summary_json(const ImportSummary& summary) {
       R"("alreadyImported":{{"people":{},"messages":{}}},"changed":{},"skipped":{},"nextSteps":[{}]}})",
       names_of_format(summary.format).json_value, json_string(summary.source), summary.is_dry_run,
       fmt::join(members, ","), summary.counts.known_people, summary.counts.known_messages,
-      import_findings_json(summary, importer::Effect::changed),
-      import_findings_json(summary, importer::Effect::skipped), fmt::join(steps, ","));
+      import_findings_json(summary.report, importer::Effect::changed),
+      import_findings_json(summary.report, importer::Effect::skipped), fmt::join(steps, ","));
 }
 
 }  // namespace parley::cli
