@@ -7,7 +7,8 @@ parley_test(parley_cli_unit_test
   SOURCES
     bench_report_test.cc chat_transcript_test.cc cli_context_test.cc cluster_status_test.cc
     interrupt_handler_test.cc line_layout_test.cc message_format_test.cc network_probes_test.cc
-    notification_rules_test.cc profile_test.cc progress_test.cc setup_plan_test.cc value_parsers_test.cc
+    notification_rules_test.cc profile_test.cc progress_test.cc setup_plan_test.cc unreadable_keys_test.cc
+    value_parsers_test.cc
   DEPENDS parley_cli)
 
 parley_test(parley_demo_test

@@ -201,15 +201,13 @@ ExitCode confirm_restore(CliContext& context, const std::string& data) {
   Progress progress("confirming");
   const client::AdminCallOptions call{.timeout = context.timeout(),
                                       .stop = context.call_options(progress).stop};
-  // The response does not say whether the call replaced the keys, so check the keys before and after the
-  // call.
-  const auto check_for_unreadable_keys = [&] {
+  const auto check_keys = [&] {
     const auto health = admin->read<v1::GetHealthResponse>(v1::GetHealthRequest(), call);
-    return health ? base::Result<bool>(reports_unreadable_keys(*health)) : std::unexpected(health.error());
+    return health ? key_state_of(*health) : KeyState::unknown;
   };
-  const base::Result<bool> before = check_for_unreadable_keys();
+  const KeyState before = check_keys();
   const auto outcome = admin->write<v1::ConfirmRestoreResponse>(v1::ConfirmRestoreRequest(), call);
-  const base::Result<bool> after = before.value_or(false) ? check_for_unreadable_keys() : before;
+  const KeyChange change = infer_key_change(before, before == KeyState::readable ? before : check_keys());
   progress.end();
   const ExitCode code = context.finish_write(outcome, [](const v1::ConfirmRestoreResponse& response) {
     print_line(response.was_unconfirmed()
@@ -219,18 +217,18 @@ ExitCode confirm_restore(CliContext& context, const std::string& data) {
   if (code != ExitCode::done) {
     return code;
   }
-  if (!after) {
+  if (change == KeyChange::unknown) {
     print_warning("KEYS_NOT_CHECKED",
                   "this command could not check whether the cluster had to replace its keys for push, "
                   "webhooks and logins; the node's log has a warning if it did",
                   context.json());
-  } else if (*after) {
+  } else if (change == KeyChange::still_unreadable) {
     print_warning(
         "KEYS_UNREADABLE",
         "this cluster still cannot decrypt its keys for push, webhooks and logins; if a CA rotation is in "
         "progress, run this command again after the rotation to replace the keys",
         context.json());
-  } else if (*before) {
+  } else if (change == KeyChange::replaced) {
     print_warning(
         "KEYS_REPLACED",
         "this cluster could not decrypt its keys for push, webhooks and logins, and has replaced them. If "

@@ -1,20 +1,49 @@
 // Tells from a node's health findings whether the cluster can decrypt its keys for push, webhooks and logins.
 #pragma once
 
-#include <algorithm>
+#include <cstdint>
 
 #include "health/delivery_diagnosis.h"
 #include "parley/v1/api.pb.h"
 
 namespace parley::cli {
 
+enum class KeyState : std::uint8_t {
+  unknown,       // The call for the findings failed.
+  not_reported,  // No finding covers the keys. Either the cluster has no keys, or no leader has responded.
+  readable,
+  unreadable,
+};
+
 // health::diagnose_delivery() reports unreadable keys as an error, and all its other findings are less
 // severe.
-[[nodiscard]] inline bool reports_unreadable_keys(const v1::GetHealthResponse& response) {
-  return std::ranges::any_of(response.findings(), [](const v1::Finding& finding) {
-    return finding.severity() == v1::SEVERITY_ERROR &&
-           (finding.subject() == health::kPushSubject || finding.subject() == health::kWebhooksSubject);
-  });
+[[nodiscard]] inline KeyState key_state_of(const v1::GetHealthResponse& response) {
+  KeyState state = KeyState::not_reported;
+  for (const v1::Finding& finding : response.findings()) {
+    if (finding.subject() == health::kPushSubject || finding.subject() == health::kWebhooksSubject) {
+      if (finding.severity() == v1::SEVERITY_ERROR) {
+        return KeyState::unreadable;
+      }
+      state = KeyState::readable;
+    }
+  }
+  return state;
+}
+
+// What a call of ConfirmRestore did to the keys.
+enum class KeyChange : std::uint8_t { none, replaced, still_unreadable, unknown };
+
+// ConfirmRestore replaces unreadable keys, but its response does not say so. This function infers the change
+// from the state of the keys before and after the call.
+[[nodiscard]] inline KeyChange infer_key_change(KeyState before, KeyState after) {
+  if (after == KeyState::unreadable) {
+    return KeyChange::still_unreadable;
+  }
+  if (before == KeyState::unreadable && after == KeyState::readable) {
+    return KeyChange::replaced;
+  }
+  const bool has_no_keys = before == KeyState::not_reported && after == KeyState::not_reported;
+  return before == KeyState::readable || has_no_keys ? KeyChange::none : KeyChange::unknown;
 }
 
 }  // namespace parley::cli

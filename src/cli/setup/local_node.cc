@@ -118,7 +118,7 @@ base::Result<bool> LocalNode::is_rehearsal() const {
 base::Result<bool> LocalNode::is_rehearsal_with_unreadable_keys() const {
   return call_local_node<v1::GetHealthResponse>(
       data_folder_, stop_, v1::GetHealthRequest(), [](const auto& response) {
-        return response.restore_unconfirmed() && reports_unreadable_keys(response);
+        return response.restore_unconfirmed() && key_state_of(response) == KeyState::unreadable;
       });
 }
 
