@@ -92,16 +92,18 @@ class TeamCommands(unittest.TestCase):
         reply = ann.send("--reply-to", question, room, "yes")
         self.assertEqual(bob.activity(), [("REPLY", reply), ("MENTION", mention)])
         self.assertRegex(bob.run("activity"), rf"^reply +unread +\[{reply}\].*\nmention +unread +\[{mention}\].*{re.escape(ESCAPED)}\n$")
-        retry = request_id()
-        self.assertEqual(bob.run("activity", "--mark-read", f"{mention},999999", "--request-id", retry), f"marked as read: {mention}\n")
+        self.assertEqual(bob.run("activity", "--mark-read", f"{mention},999999,{mention}"), f"marked as read: {mention}\n")
         self.assertRegex(bob.errors, "not marked, .*: 999999;")
+        retry = request_id()
+        self.assertIn("marked as read any", bob.run("activity", "--mark-read", mention, "--request-id", retry))
+        self.assertEqual(bob.errors, "", "an earlier attempt with this request id could have marked the item")
         self.assertEqual(bob.activity("--unread"), [("REPLY", reply)])
         self.assertEqual(bob.run("activity", "--mark-read", "all"), "marked all activity as read\n")
         self.assertEqual(bob.activity("--unread"), [])
 
         bob.run("room", "read", room)
         bob.run("mark-unread", mention)
-        bob.run("activity", "--mark-read", f"{mention},999999", "--request-id", retry)
+        bob.run("activity", "--mark-read", mention, "--request-id", retry)
         self.assertEqual(bob.activity("--unread"), [("MENTION", mention)], "a retry must not mark the item again")
         self.assertEqual(bob.ids("history", room, "--unread"), [mention, reply])
 
@@ -232,6 +234,8 @@ class TeamCommands(unittest.TestCase):
         lunch = self.ann.send(self.room, "lunch")
         self.assertIn(f"[{lunch}]", self.bob.run("search", "lunch", "from:Anna Schmidt"))
         self.assertIn(f"[{lunch}]", self.bob.run("search", f"from:{self.ann.name} lunch"), "a whole query in one argument")
+        self.bob.run("me", "--name", f"{self.ann.name} lunch")
+        self.assertIn(f"[{lunch}]", self.bob.run("search", f"from:{self.ann.name} lunch"), "an account name takes precedence")
 
     def test_chat_explains_a_room_name_without_its_hash_sign(self):
         ours, theirs = pty.openpty()

@@ -59,17 +59,21 @@ std::optional<v1::ListActivityResponse> read_unread_activity(CliContext& context
   return page ? std::optional(*std::move(page)) : std::nullopt;
 }
 
-// Prints which of `ids` were marked as read. MarkActivityRead silently ignores an id without an item, so this
-// function compares the ids with the items that were `unread` before the call.
-void print_marked_items(const std::vector<std::uint64_t>& ids,
-                        const std::optional<v1::ListActivityResponse>& unread) {
-  if (!unread || !unread->next_page_token().empty()) {
+// Prints which of the ids were marked as read. MarkActivityRead silently ignores an id without an item, so
+// this function compares the ids with the items that were `unread` before the call. With --request-id, that
+// comparison proves nothing, because an earlier run of the same command may have marked the items.
+void print_marked_items(const ActivityArgs& args, const std::optional<v1::ListActivityResponse>& unread) {
+  const std::vector<std::uint64_t>& ids = args.ids_to_mark;
+  if (!unread || !unread->next_page_token().empty() || !args.request_id.empty()) {
     print_line("marked as read any mentions and replies with these ids: " + id_list(ids));
     return;
   }
   std::vector<std::uint64_t> marked;
   std::vector<std::uint64_t> ignored;
   for (const std::uint64_t id : ids) {
+    if (std::ranges::count(marked, id) != 0 || std::ranges::count(ignored, id) != 0) {
+      continue;
+    }
     const bool was_unread = std::ranges::any_of(unread->items(), [id](const v1::ActivityItem& item) {
       return item.kind() != v1::ACTIVITY_KIND_THREAD && item.message().id() == id;
     });
@@ -106,7 +110,7 @@ ExitCode mark_listed_activity_read(RpcHelper& rpc, const ActivityArgs& args) {
   request.set_request_id(args.request_id);
   const auto unread = read_unread_activity(rpc.context());
   const ExitCode code = rpc.write<v1::MarkActivityReadResponse>(
-      request, [&](const v1::MarkActivityReadResponse&) { print_marked_items(args.ids_to_mark, unread); });
+      request, [&](const v1::MarkActivityReadResponse&) { print_marked_items(args, unread); });
   if (code == ExitCode::done && unread) {
     warn_about_unread_threads(rpc.context(), args.ids_to_mark, *unread);
   }

@@ -124,13 +124,38 @@ std::string restore_quotes(const std::string& word) {
   return fmt::format("{}\"{}\"", keyword, text);
 }
 
+// Returns true if `sender`, the value of a `from:` filter, selects one account regardless of display names.
+base::Result<bool> names_an_account(CliContext& context, const std::string& sender) {
+  if (sender.starts_with('@') || base::to_lower_ascii(sender) == "me") {
+    return true;
+  }
+  v1::GetAccountRequest request;
+  request.set_name(sender);
+  Progress progress("waiting for a response");
+  const auto response = context.client().get_account(request, context.call_options(progress));
+  if (!response && response.error().code != base::Code::not_found &&
+      response.error().code != base::Code::invalid_argument) {
+    return std::unexpected(response.error());
+  }
+  return response.has_value();
+}
+
 // Returns the part of the query for one argument. The shell passes from:"Anna Schmidt" in the same form as
-// the complete query "from:ann lunch". To tell the two apart, this function asks the node whether anyone has
-// the whole name.
+// the complete query "from:ann lunch". The argument counts as a complete query if its first word names an
+// account, so that nobody can change the result by choosing a display name. Otherwise it counts as one name
+// if somebody has that name.
 base::Result<std::string> to_query_part(CliContext& context, const std::string& word) {
   const std::string quoted = restore_quotes(word);
   if (quoted == word || !word.starts_with("from:")) {
     return quoted;
+  }
+  const std::size_t sender_start = word.find(':') + 1;
+  const auto is_account = names_an_account(context, word.substr(sender_start, word.find(' ') - sender_start));
+  if (!is_account) {
+    return std::unexpected(is_account.error());
+  }
+  if (*is_account) {
+    return word;
   }
   v1::SearchMessagesRequest request;
   request.set_query(quoted);
