@@ -46,9 +46,8 @@ std::optional<Finding> check_certificate(const NodeReport& node) {
   // than kRenewWithin_s. diagnose_tasks() checks that certificate instead.
   const double left_s = node.uses_acme ? kRenewWithin_s : node.certificate_left_s.value_or(kRenewWithin_s);
   if (node.certificate_problem == "invalid_cluster_ca") {
-    return certificate_finding(
-        Health::wrong, "has a cluster CA that has expired or is not valid yet",
-        "correct its clock, or replace the CA as docs/operate/certificates.md describes");
+    return certificate_finding(Health::wrong, "has a cluster CA that has expired or is not valid yet",
+                               "check its clock, because a CA is valid for 20 years");
   }
   if (node.is_certificate_refused) {
     return certificate_finding(

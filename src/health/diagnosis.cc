@@ -78,12 +78,13 @@ Finding check_majority(const std::vector<NodeObservation>& nodes, bool is_writab
     // A learner that is down also counts as missing, unless it is the second of two nodes, which never votes.
     const bool has_missing_nodes =
         working < voters || (nodes.size() > 2 && std::ranges::any_of(nodes, is_down));
-    return {"majority", Health::warning,
-            fmt::format("working voters: {} of {}; one more failure will stop the chat", working, voters),
-            has_missing_nodes
-                ? "start or replace the missing nodes"
-                : "add nodes with parley cluster invite or parleyd --join; three nodes tolerate one failure",
-            has_missing_nodes ? "systemctl start parleyd" : "parley cluster invite"};
+    return {
+        "majority", Health::warning,
+        fmt::format("working voters: {} of {}; one more failure will stop the chat", working, voters),
+        has_missing_nodes
+            ? "start the missing nodes; replace a node only if its machine or its data is permanently lost"
+            : "add nodes with parley cluster invite or parleyd --join; three nodes tolerate one failure",
+        has_missing_nodes ? "systemctl start parleyd" : "parley cluster invite"};
   }
   return {"majority",
           Health::ok,
@@ -177,7 +178,10 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
            "join setting";
   }
   if (node.is_address_taken) {
-    return fmt::format("run parley cluster remove {}, because another node has taken its place", node.id);
+    return fmt::format(
+        "if the other node has replaced node {0}, run parley cluster remove {0}; if node {0} still has its "
+        "data, start it at another address with parley setup --address",
+        node.id);
   }
   if (is_ca_rotating) {
     return fmt::format(

@@ -144,7 +144,7 @@ Failure describe_failure(CURLcode code, const std::string& host, std::string_vie
       // Leave out libcurl's error message, because it may quote the proxy's URL, including the password.
       return {FailureKind::unreachable,
               fmt::format("the request to {} failed: the proxy's URL is malformed or its host name was not "
-                          "found; check the setting outgoing-proxy",
+                          "found; check the setting outgoing-proxy, or --proxy for an import",
                           host)};
     case CURLE_PEER_FAILED_VERIFICATION:
     case CURLE_SSL_CONNECT_ERROR:

@@ -344,7 +344,8 @@ TEST_F(SetupPlan, MemberThatLostItsDataIsAdvisedToRejoinWithItsOwnId) {
 
 TEST_F(SetupPlan, RefusalSaysWhetherStartingOverBeginsAnEmptyChat) {
   machine_.has_data = machine_.was_removed = true;
-  EXPECT_THAT(refusal_message(), AllOf(HasSubstr("parley cluster remove"), HasSubstr("a new, empty chat")));
+  EXPECT_THAT(refusal_message(), AllOf(HasSubstr("parley cluster invite"), HasSubstr("a new, empty chat"),
+                                       Not(HasSubstr("parley cluster remove"))));
   request_.restore = {.location = "/chat.backup"};
   EXPECT_THAT(refusal_message(), AllOf(HasSubstr("--start-over"), Not(HasSubstr("empty chat"))));
   ask_to_join();

@@ -150,7 +150,8 @@ TEST(Diagnosis, SuggestsReplacingAnUnreachableLearnerInsteadOfAddingNodes) {
                 {.id = 2, .report = NodeReport{}},
                 {.id = 3, .is_voter = false, .closed_ports = {"--peer 192.0.2.3:7701"}}},
                true);
-  EXPECT_EQ(findings.at(0).remedy, "start or replace the missing nodes");
+  EXPECT_EQ(findings.at(0).remedy,
+            "start the missing nodes; replace a node only if its machine or its data is permanently lost");
   EXPECT_TRUE(findings.at(1).remedy.contains("parley cluster invite --id 3")) << findings.at(1).remedy;
 }
 

@@ -9,8 +9,22 @@ std::unexpected<base::Error> conflict(const Request& request, const std::string&
   return refusal("ALREADY_SET_UP", problem + ". " + advice_on_starting_over(request));
 }
 
-// Returns the id of the machine's node, or the placeholder "ID" if the settings do not reveal it. A machine
-// that was set up without the setting `id` is node 1.
+std::unexpected<base::Error> refusal_for_removed_node(const Request& request, const Machine& machine) {
+  const std::string problem =
+      machine.paths.data + " holds the data of a node that was removed from its cluster";
+  if (request.join || request.restore) {
+    return conflict(request, problem);
+  }
+  return refusal(
+      "ALREADY_SET_UP",
+      problem +
+          ". To rejoin, run `parley cluster invite` on a member, and paste its line here with "
+          "--start-over. Without such a line, --start-over begins a new, empty chat. In both cases, "
+          "the old data is set aside without being deleted");
+}
+
+// Returns the id of the machine's node, for use in a message. If the settings have a chat address but no
+// `id`, the node has the default id 1. If they have neither, the id is unknown, and this returns "ID".
 std::string describe_node_id(const Machine& machine) {
   if (machine.settings.contains("id")) {
     return machine.settings.at("id");
@@ -124,8 +138,7 @@ std::string advice_on_starting_over(const Request& request) {
 
 base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machine) {
   if (machine.was_removed && !request.starts_over) {
-    return conflict(request,
-                    machine.paths.data + " holds the data of a node that was removed from its cluster");
+    return refusal_for_removed_node(request, machine);
   }
   const auto step = request.join      ? step_for_join(request, machine)
                     : request.restore ? step_for_restore(request, machine)
