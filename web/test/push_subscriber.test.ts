@@ -177,3 +177,12 @@ test('a push service that never responds causes a timeout', async () => {
   await vi.advanceTimersByTimeAsync(15_000);
   await failure;
 });
+
+test('a service worker that never starts is not blamed on the push service', async () => {
+  tab.close();
+  vi.useFakeTimers();
+  const subscription = new BrowserSubscription({ pushManager: () => new Promise(() => undefined) });
+  const failure = expect(subscription.subscribe('a-_1', true)).rejects.toThrow("the chat's certificate");
+  await vi.advanceTimersByTimeAsync(15_000);
+  await failure;
+});

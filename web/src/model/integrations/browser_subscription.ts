@@ -8,6 +8,8 @@ const kTimeout_ms = 15_000;
 const kUnsupported = "This browser doesn't support push notifications.";
 const kNoResponse =
   "The browser's push service didn't respond. A firewall or a privacy setting may be blocking it.";
+const kNoServiceWorker =
+  "The browser didn't start the part of this app that shows notifications. Check that this device trusts the chat's certificate.";
 const kRefused =
   "The browser couldn't subscribe at its push service. Private windows and some privacy settings prevent that.";
 
@@ -65,12 +67,15 @@ export class BrowserSubscription {
   // Runs `act` within the timeout, and converts every failure into a BrowserPushError.
   async #withManager<T>(act: (manager: Manager) => Promise<T>): Promise<T> {
     let timer: ReturnType<typeof setTimeout> | undefined;
+    // The PushManager belongs to the service worker, so it never arrives if the browser has refused that worker.
+    let timeoutMessage = kNoServiceWorker;
     const timeout = new Promise<never>((_resolve, reject) => {
-      timer = setTimeout(() => reject(new BrowserPushError(kNoResponse)), kTimeout_ms);
+      timer = setTimeout(() => reject(new BrowserPushError(timeoutMessage)), kTimeout_ms);
     });
     const run = async (): Promise<T> => {
       const manager = await this.#platform.pushManager();
       if (!manager) throw new BrowserPushError(kUnsupported);
+      timeoutMessage = kNoResponse;
       return act(manager);
     };
     try {
