@@ -203,9 +203,9 @@ class BackupWriter {
     return write_object(blob.id, *contents, Compression::none);
   }
 
-  // A backup lists its blob ids in a series of indexes. An id whose last ten bits are zero closes the current
-  // index, so an index has 1,024 entries on average. These boundaries depend only on the ids. A new blob
-  // therefore normally changes just one index, and consecutive backups share the other indexes.
+  // A backup lists its blob ids in a series of indexes. An id that has zeros in ten fixed bits closes the
+  // current index, so an index has 1,024 entries on average. These boundaries depend only on the ids. A new
+  // blob therefore normally changes just one index, and consecutive backups share the other indexes.
   Result<void> add_to_index(const ObjectId& id) {
     constexpr std::size_t kMaxIndexEntries = 16'384;
     open_index_.push_back(id);

@@ -49,7 +49,8 @@ struct PruneResult {
 // Deletes the data objects that no manifest needs, and returns their total size in bytes. An interrupted
 // backup has no manifest, so its objects are deleted too, and the next backup cannot reuse them. Fails with
 // ErrorKind::busy while another cluster holds a repository lock. Also fails if a completed backup has a
-// damaged manifest, or a damaged or missing index, because it is then unknown which objects that backup needs.
+// damaged manifest, or a damaged or missing index, because it is then unknown which objects that backup
+// needs.
 [[nodiscard]] Result<std::uint64_t> collect_garbage(const Repository& repository, const LockOwner& owner,
                                                     std::size_t max_ids_in_memory = kMaxIdsInMemory);
 

@@ -65,7 +65,7 @@ struct ModelMember {
 };
 
 struct ModelConversation {
-  enum class Kind : std::uint8_t { open_room, private_room, group, direct };
+  enum class Kind : std::uint8_t { public_room, private_room, group, direct };
   Kind kind{};
   AccountId owner;
   bool hides_past = false;

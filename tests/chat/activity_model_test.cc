@@ -248,7 +248,7 @@ class ActivityModelCheck {
     if (room.members.contains(user.id) && pick(2) == 0) {
       room.members.erase(user.id);
       apply_as<JoinOrLeave>(user, true, id, false);
-    } else if (room.kind == ConversationKind::open_room) {
+    } else if (room.kind == ConversationKind::public_room) {
       model_.join(id, user.id, next());
       apply_as<JoinOrLeave>(user, true, id, true);
     } else if (room.kind == ConversationKind::private_room) {
@@ -338,7 +338,7 @@ class ActivityModelCheck {
     const bool is_private = pick(4) == 0;
     const bool hides_past = pick(3) == 0;
     model_.conversations[id] = {
-        .kind = is_private ? ConversationKind::private_room : ConversationKind::open_room,
+        .kind = is_private ? ConversationKind::private_room : ConversationKind::public_room,
         .owner = user.id,
         .hides_past = hides_past};
     model_.join(id, user.id, next());
@@ -382,13 +382,13 @@ class ActivityModelCheck {
   void set_default_room() {
     const RoomId id = pick_conversation();
     ModelConversation& room = model_.conversations.at(id);
-    const bool is_open = room.kind == ConversationKind::open_room;
+    const bool is_public = room.kind == ConversationKind::public_room;
     const bool removes = room.is_default;
-    room.is_default = is_open && !removes;
+    room.is_default = is_public && !removes;
     for (const User& user : room.is_default ? users_ : std::vector<User>()) {
       model_.join(id, user.id, next());
     }
-    apply(SetDefaultRoom{.request = harness_.new_request_key(), .room = id, .remove = removes}, is_open);
+    apply(SetDefaultRoom{.request = harness_.new_request_key(), .room = id, .remove = removes}, is_public);
     harness_.sweep_all();
   }
   void invite_account() {
@@ -465,7 +465,7 @@ class ActivityModelCheck {
     const bool is_member = room.members.contains(account);
     for (const bool hides : {false, true}) {
       const auto view = reader.room(account, id, {}, {.hide_thread_replies = hides});
-      ASSERT_EQ(view.has_value(), is_member || room.kind == ConversationKind::open_room);
+      ASSERT_EQ(view.has_value(), is_member || room.kind == ConversationKind::public_room);
       if (!view) {
         return;
       }
@@ -506,7 +506,7 @@ class ActivityModelCheck {
       const ModelConversation& room = model_.conversations.at(id);
       EXPECT_FALSE(reader.messages(account, {.conversation = id}).has_value());
       EXPECT_EQ(reader.messages(account, {.conversation = id, .preview = true}).has_value(),
-                room.kind == ConversationKind::open_room && !room.hides_past);
+                room.kind == ConversationKind::public_room && !room.hides_past);
       return;
     }
     const bool hides = (harness_.position().value() + account.value()) % 3 == 0;

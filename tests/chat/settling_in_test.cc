@@ -60,7 +60,7 @@ TEST_F(SettlingIn, EveryEnabledAccountJoinsADefaultRoom) {
   EXPECT_EQ(last_event<RoomChanged>().actor_name, "eve");
 }
 
-TEST_F(SettlingIn, OnlyOpenRoomsInUseAreDefaultRooms) {
+TEST_F(SettlingIn, OnlyPublicRoomsInUseAreDefaultRooms) {
   EXPECT_EQ(set_default(ann_, create_room(ann_, "own", true)), Verdict::room_not_open);
   EXPECT_EQ(set_default(ann_, create_room(bob_, "hidden", true)), Verdict::no_such_room);
   EXPECT_EQ(set_default(ann_, room_), Verdict::done);
@@ -209,7 +209,7 @@ TEST_F(SettlingIn, MembersLearnWhoSucceedsTheLastOwner) {
             std::tuple(MemberChange::make_owner, Accounts{bob_.id}));
 }
 
-TEST_F(SettlingIn, OnlyAnOpenRoomWithItsPastCanBePreviewed) {
+TEST_F(SettlingIn, OnlyAPublicRoomWithItsPastCanBePreviewed) {
   const testing::User eve = harness_.create_account("eve");
   const MessageId first = post(ann_, {.body = "question"});
   const MessageId answer = reply(bob_, first);

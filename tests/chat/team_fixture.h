@@ -1,6 +1,6 @@
-// TeamFixture is a chat with four accounts in one open room, in state format 5 unless a test chooses another.
-// Ann is the admin and owns the room. run() applies each command twice, to check that a retry has no second
-// effect.
+// TeamFixture is a chat with four accounts in one public room, in state format 5 unless a test chooses
+// another. Ann is the admin and owns the room. run() applies each command twice, to check that a retry has no
+// second effect.
 //
 // Used only on the test's thread.
 #pragma once

@@ -85,7 +85,7 @@ struct MessageQuery {
   // the inbox.
   std::optional<std::int64_t> start_at_unix_ms;
   bool include_joins = false;
-  bool preview = false;              // Lets a non-member read an open room that does not hide its past.
+  bool preview = false;              // Lets a non-member read a public room that does not hide its past.
   bool only_thread_replies = false;  // Selects only the replies that `hide_thread_replies` leaves out.
 };
 struct MessagePage : Page<Message> {

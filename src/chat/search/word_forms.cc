@@ -11,7 +11,10 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kMinRootLetters = 2;
+// No ending is removed from a shorter word. The remaining root may be a single letter, as "t" in "ties".
+constexpr std::size_t kMinWordLetters = 2;
+// The rules for a doubled last letter and for a singular that ends in "s" do not apply to a shorter word.
+constexpr std::size_t kMinLettersForSpellingRules = 3;
 
 struct Ending {
   std::string_view letters;
@@ -31,7 +34,7 @@ constexpr auto kEndings = std::to_array<Ending>({{""},
                                                  {"ings", true}});
 
 bool ends_in_double_letter(std::string_view word) {
-  return word.size() > kMinRootLetters && word.back() == word[word.size() - 2];
+  return word.size() >= kMinLettersForSpellingRules && word.back() == word[word.size() - 2];
 }
 
 // Snowball's stemmer for English.
@@ -61,9 +64,7 @@ class EnglishStemmer {
 std::set<std::string> possible_roots(std::string_view word) {
   std::set<std::string> roots;
   for (const Ending& ending : kEndings) {
-    // Despite its name, kMinRootLetters is the minimum length of the whole word here. The root may be a
-    // single letter: for example, removing the ending from "ties" or "tying" can leave just "t".
-    if (word.size() > std::max(ending.letters.size(), kMinRootLetters - 1) &&
+    if (word.size() >= kMinWordLetters && word.size() > ending.letters.size() &&
         word.ends_with(ending.letters)) {
       const std::string_view root = word.substr(0, word.size() - ending.letters.size());
       roots.emplace(root);
@@ -78,8 +79,8 @@ std::set<std::string> possible_roots(std::string_view word) {
 // Whether `singular` ends in "s" and `plural` is that word plus "es", as in "buses". Snowball can mistake the
 // final "s" of such a singular for a plural ending, and then gives the two words different stems.
 bool is_plural_of_word_in_s(std::string_view plural, std::string_view singular) {
-  return singular.size() > kMinRootLetters && singular.ends_with('s') && plural.starts_with(singular) &&
-         plural.substr(singular.size()) == "es";
+  return singular.size() >= kMinLettersForSpellingRules && singular.ends_with('s') &&
+         plural.starts_with(singular) && plural.substr(singular.size()) == "es";
 }
 
 }  // namespace

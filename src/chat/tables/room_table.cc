@@ -44,7 +44,7 @@ std::shared_ptr<const Room> RoomTable::find(RoomId id) {
             row->hides_past,
             row->is_archived,
             row->member_count};
-  // Only a private room can be a group, and only an open room can be a default room.
+  // Only a private room can be a group, and only a public room can be a default room.
   if (room.by_invitation) {
     room.group_accounts = decode_ids<AccountId>(
         extras_.first<std::string>("SELECT accounts FROM room_group WHERE room = ?", id).value_or(""));

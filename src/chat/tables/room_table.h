@@ -46,7 +46,7 @@ class RoomTable {
   // key. Groups take precedence, so that nobody can divert a group's messages by creating a room with the
   // same name.
   [[nodiscard]] RoomId find_by_key_for(const std::string& key, AccountId account);
-  // Returns, in id order, the rooms that `account` can see: every open room, and each private room of which
+  // Returns, in id order, the rooms that `account` can see: every public room, and each private room of which
   // the account is a member.
   [[nodiscard]] std::vector<RoomId> visible_to(AccountId account, RoomId after, std::size_t limit);
   // Inserts the room and, for a group, its list of accounts.

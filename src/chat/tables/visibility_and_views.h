@@ -11,7 +11,7 @@
 namespace parley::chat {
 
 [[nodiscard]] bool can_see(Store& store, AccountId account, const MessageLocation& location);
-// Whether `account` may read the room without joining it: the room is open and does not hide its past, and
+// Whether `account` may read the room without joining it: the room is public and does not hide its past, and
 // the account is not a bot.
 [[nodiscard]] bool allows_preview(Store& store, RoomId room, AccountId account);
 // Whether `account` is shown the text of the message at `location` when another message quotes it.
@@ -30,7 +30,7 @@ namespace parley::chat {
 [[nodiscard]] std::vector<Lane> visible_lanes(Store& store, AccountId account,
                                               const DirectConversationRow& row,
                                               ThreadReplies replies = ThreadReplies::included);
-// Returns the account's membership in the room. A non-member gets not_in_room for an open room, and
+// Returns the account's membership in the room. A non-member gets not_in_room for a public room, and
 // no_such_room for a private room, so that the room appears not to exist. A bot that is not a member always
 // gets no_such_room.
 [[nodiscard]] std::expected<RoomMembership, Verdict> require_membership(Store& store, RoomId room,

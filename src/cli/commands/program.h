@@ -61,7 +61,7 @@ Command& add_command(Command& parent, const std::string& name, const std::string
 [[nodiscard]] Argument conversation_argument(ValueParser parse, Arity arity = Arity::one);
 // Returns the --stale option, with which a command makes stale reads.
 [[nodiscard]] Option stale_option(bool& into);
-// Returns the --preview option, with which a command reads an open room that the user has not joined.
+// Returns the --preview option, with which a command reads a public room that the user has not joined.
 [[nodiscard]] Option preview_option(bool& into);
 // Adds the --request-id option, with which a user retries a write whose outcome was unknown.
 void add_request_id_option(Command& command, std::string& request_id);

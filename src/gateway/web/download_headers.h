@@ -19,8 +19,8 @@ struct DownloadRequest {
   chat::FileId id;              // None if the path contains no valid file id.
   std::string ticket;           // From the query. A file link has it instead of an Authorization header.
   bool force_download = false;  // True if the query has the parameter "download".
-  // True if the query contains "room_preview". The caller may then also read a file from an open room that it
-  // has not joined. See GetFileRequest in api.proto.
+  // True if the query contains "room_preview". The caller may then also read a file from a public room that
+  // it has not joined. See GetFileRequest in api.proto.
   bool room_preview = false;
   std::string range;
   // The conditional headers of RFC 9110, section 13.1. Those that compare dates are left out, because a file

@@ -280,7 +280,7 @@ TEST_F(Bots, ABotMayRunNoOtherCommand) {
   }
 }
 
-TEST_F(Bots, AnOpenRoomIsHiddenFromABotThatIsNotAMember) {
+TEST_F(Bots, APublicRoomIsHiddenFromABotThatIsNotAMember) {
   const RoomId open = create_room(bob_, "old");
   expect_done<UpdateRoom>(bob_, open, NormalizedName{"open", "open"});
   const FileId file = upload(bob_);

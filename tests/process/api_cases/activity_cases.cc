@@ -9,7 +9,7 @@
 namespace parley::testing {
 namespace {
 
-// Three accounts, of which ann and bob are in an open room. In the text of a request passed to `calls`, the
+// Three accounts, of which ann and bob are in a public room. In the text of a request passed to `calls`, the
 // placeholders "$ann", "$bob", "$cat" and "$room" stand for the ids of the accounts and of the room. The
 // placeholder "$prefix" stands for `prefix`, with which each account name begins, so "@$prefixbob" mentions
 // bob.

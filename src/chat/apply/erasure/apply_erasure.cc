@@ -157,10 +157,10 @@ bool CommandExecutor::advance_erasure(Task& task, std::size_t& budget) {
   return is_finished;
 }
 
-// Renames the groups whose names include the erased account `task.subject`. A group's name lists the names of
-// its accounts, including those that have left. It is therefore not enough to examine the groups of which the
-// account is still a member. This function examines all groups that are newer than the account. An older
-// group cannot include the account, because a group's accounts are fixed when the group is created.
+// Renames the groups whose names include `task.subject`, an erased or renamed account. A group's name lists
+// the names of its accounts, including those that have left. It is therefore not enough to examine the groups
+// of which the account is still a member. This function examines all groups that are newer than the account.
+// An older group cannot include the account, because a group's accounts are fixed when the group is created.
 bool CommandExecutor::rename_groups(Task& task, std::size_t& budget) {
   const AccountId account(task.subject);
   for (; budget > 0 && !has_recorded_event_; --budget) {

@@ -116,7 +116,7 @@ export interface JumpOptions {
 
 export interface OpenOptions extends JumpOptions {
   readonly at?: bigint; // Opens the timeline at this message, with the same effects as `jumpTo`.
-  readonly isPreview?: boolean; // For an open room that the user has not joined. The timeline is read-only.
+  readonly isPreview?: boolean; // For a public room that the user has not joined. The timeline is read-only.
 }
 
 // Where the view scrolls to after the first load. With 'default', that is `firstUnreadKey` if there is one,

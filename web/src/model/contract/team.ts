@@ -98,7 +98,7 @@ export interface MessageLocation {
   readonly peer: ConversationRef;
   // Present if the message is a thread-only reply, which appears in this thread but not in the conversation.
   readonly threadId?: bigint;
-  readonly isPreview: boolean; // The message is in an open room that the user has not joined.
+  readonly isPreview: boolean; // The message is in a public room that the user has not joined.
 }
 
 export interface Messages {

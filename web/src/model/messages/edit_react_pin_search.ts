@@ -17,7 +17,7 @@ const methods = MessageService.method;
 
 type IsMember = (roomId: bigint) => Promise<boolean>;
 
-// Finds a message that the user can see, or one in an open room that the user could preview.
+// Finds a message that the user can see, or one in a public room that the user could preview.
 async function locate(
   caller: FailoverCaller,
   account: bigint,

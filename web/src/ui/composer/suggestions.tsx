@@ -58,9 +58,9 @@ function suggestPeople(typed: string, room: Room, others: readonly RoomMember[])
 
 // Returns the rooms to suggest for the text after a #. There are none if the text is a room's complete name
 // or a number such as #12, so that Enter sends the message instead of choosing a suggestion.
-function suggestRooms(typed: string, app: App, openRooms: readonly Room[]): Suggestion[] {
+function suggestRooms(typed: string, app: App, publicRooms: readonly Room[]): Suggestion[] {
   const own = app.conversations.value.flatMap(({ room }) => room ?? []);
-  const rooms = [...new Map([...own, ...openRooms].map((room) => [room.id, room])).values()];
+  const rooms = [...new Map([...own, ...publicRooms].map((room) => [room.id, room])).values()];
   const lower = typed.toLowerCase();
   if (/^\d+$/u.test(typed) || rooms.some(({ name }) => name.toLowerCase() === lower)) return [];
   const position = ({ name }: Room): number =>
@@ -126,12 +126,12 @@ export function useSuggestions(
   const { app } = useView();
   const { me, rooms } = useTeam();
   const members = useMembers(word?.sign === '@' ? room?.id : undefined);
-  const openRooms = useQuery(() => (word?.sign === '#' ? rooms.browse() : undefined), [word?.sign === '#']);
+  const publicRooms = useQuery(() => (word?.sign === '#' ? rooms.browse() : undefined), [word?.sign === '#']);
   const commands = useSlashCommands(word?.sign === '/' ? conversationId : undefined);
   const suggest = ({ sign, typed }: TypedWord): Suggestion[] => {
     if (sign === '/') return suggestCommands(typed, commands);
     if (sign === ':') return suggestEmojis(typed, app.settings.skinTone.value);
-    if (sign === '#') return suggestRooms(typed, app, openRooms?.ok ? openRooms.value : []);
+    if (sign === '#') return suggestRooms(typed, app, publicRooms?.ok ? publicRooms.value : []);
     if (!room || !members?.ok) return [];
     const others = members.value.filter(({ id }) => id !== me);
     return suggestPeople(typed, room, others);

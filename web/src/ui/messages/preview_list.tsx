@@ -1,4 +1,4 @@
-// The read-only messages of an open room that the user has not joined.
+// The read-only messages of a public room that the user has not joined.
 import { useMemo } from 'preact/hooks';
 import type { Timeline } from '../../model/contract/messages';
 import type { Room } from '../../model/contract/team';

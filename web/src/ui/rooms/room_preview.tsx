@@ -1,4 +1,4 @@
-// Shown instead of the conversation if the user is not a member of the room: an open room's messages with a
+// Shown instead of the conversation if the user is not a member of the room: a public room's messages with a
 // button to join it, or the reason why the room cannot be shown.
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Room } from '../../model/contract/team';

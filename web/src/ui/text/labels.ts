@@ -38,7 +38,7 @@ export function statusDescription(status: DeliveryStatus): string {
     case 'read':
       return 'Read';
     case 'failed':
-      return 'Not sent';
+      return 'Not sent, or not confirmed';
   }
 }
 
