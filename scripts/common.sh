@@ -3,6 +3,7 @@
 
 REPO_ROOT=$PWD
 CPU_COUNT=$(nproc)
+SIMULATOR_PROCESSES=$((CPU_COUNT < 64 ? CPU_COUNT : 64)) # parley_sim accepts at most 64.
 
 heading() { printf '\n== %s\n' "$*"; }
 

@@ -61,7 +61,7 @@ test_quick_unit_tests() { run_ctest_without_long_cases release -L "$(any_of unit
 test_core_suites() { run_ctest_without_long_cases release -R "$(any_of "${core_suites[@]}")"; }
 test_other_suites() { run_ctest_without_long_cases release -L '^process$' -E "$(any_of "${core_suites[@]}")"; }
 test_long_cases() { GTEST_FILTER='Long*' run_ctest release -L '^long$'; }
-test_simulator_seeds() { build/release/parley_sim --processes "$CPU_COUNT" --seeds 1..2000; }
+test_simulator_seeds() { build/release/parley_sim --processes "$SIMULATOR_PROCESSES" --seeds 1..2000; }
 
 build_asan_tests() { build_targets asan tests_unit "${asan_suites[@]}"; }
 test_asan_suites() { run_ctest_without_long_cases asan -R "$(any_of "${asan_suites[@]}")"; }
@@ -157,5 +157,5 @@ END
 dev_sim() {
   require_packages build
   build_targets release parley_sim
-  build/release/parley_sim --processes "$CPU_COUNT" "$@"
+  build/release/parley_sim --processes "$SIMULATOR_PROCESSES" "$@"
 }

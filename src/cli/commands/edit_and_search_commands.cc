@@ -145,7 +145,7 @@ base::Result<bool> names_an_account(CliContext& context, const std::string& send
 // account, so that nobody can change the result by choosing a display name. Otherwise it counts as one name
 // if somebody has that name.
 base::Result<std::string> to_query_part(CliContext& context, const std::string& word) {
-  const std::string quoted = restore_quotes(word);
+  std::string quoted = restore_quotes(word);
   if (quoted == word || !word.starts_with("from:")) {
     return quoted;
   }

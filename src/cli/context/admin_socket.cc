@@ -46,8 +46,8 @@ ExitCode report_connect_error(const CliContext& context, const std::string& fold
                         folder, installed));
       }
       return context.fail_usage(
-          fmt::format("no node is running with its data in {}; check that --data names the data folder of a "
-                      "node on this machine{}, and start that node if it is stopped",
+          fmt::format("no node is running with its data in {}; run this command on a node's machine, check "
+                      "that --data names that node's data folder{}, and start the node if it is stopped",
                       folder, installed_folder_hint(folder)));
     case ECONNREFUSED:
       return context.fail(base::refused(base::Code::unavailable, "NO_NODE",

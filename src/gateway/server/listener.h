@@ -1,5 +1,5 @@
 // Listener accepts connections on a set of addresses and owns the accepted connections. It limits their
-// number, passes them through the TLS handshake, selects the protocol from their first bytes, and checks
+// number, passes them through the TLS handshake, hands them to the class for their protocol, and checks
 // their timeouts. A node has one Listener for clients, one for the peer port, and one for the redirect port
 // if that is on.
 //

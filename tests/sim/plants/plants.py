@@ -68,7 +68,7 @@ def build() -> str:
 def run_simulator(seeds: int) -> tuple[bool, str]:
     """Runs the simulator. Returns whether it found a failure, and a line for the report."""
     done = subprocess.run([str(SCRATCH / "build/release/parley_sim"), "--seeds", str(seeds), "--processes",
-                           str(os.cpu_count())], capture_output=True, text=True)
+                           str(min(os.cpu_count() or 1, 64))], capture_output=True, text=True)
     failed = re.search(r"^FAILED (.*)$", done.stdout, re.MULTILINE)
     faults = re.search(r"^Minimized to the first (\d+) faults", done.stdout, re.MULTILINE)
     if failed:
