@@ -292,7 +292,7 @@ TEST_F(CliSuite, SkipsNodeOfAnotherClusterAndReportsInvalidSessionIfAlone) {
   }
   EXPECT_THAT(lines_of(ann_.run({"history", "bob"}).out), SizeIs(6));
   ann_.set_servers(other.servers());
-  expect_refused(ann_.run({"send", "bob", "hello"}), "Log in again. For a bot,");
+  expect_refused(ann_.run({"send", "bob", "hello"}), "log in again. For a bot,");
 }
 
 // Covers a malformed token, a token of another cluster, and tokens that cannot be sent in a header.
