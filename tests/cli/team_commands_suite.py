@@ -236,6 +236,10 @@ class TeamCommands(unittest.TestCase):
         self.assertIn(f"[{lunch}]", self.bob.run("search", f"from:{self.ann.name} lunch"), "a whole query in one argument")
         self.bob.run("me", "--name", f"{self.ann.name} lunch")
         self.assertIn(f"[{lunch}]", self.bob.run("search", f"from:{self.ann.name} lunch"), "an account name takes precedence")
+        full_name = f"{self.ann.name.capitalize()} Schmidt"
+        self.ann.run("me", "--name", full_name)
+        self.assertIn(f"[{lunch}]", self.bob.run("search", f"from:{full_name}"), "the first name is also an account name")
+        self.assertIn(f"[{lunch}]", self.bob.run("search", "lunch", f"from:{full_name.lower()}"))
 
     def test_chat_explains_a_room_name_without_its_hash_sign(self):
         ours, theirs = pty.openpty()

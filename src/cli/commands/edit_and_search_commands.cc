@@ -124,9 +124,10 @@ std::string restore_quotes(const std::string& word) {
   return fmt::format("{}\"{}\"", keyword, text);
 }
 
-// Returns true if `sender`, the value of a `from:` filter, selects one account regardless of display names.
+// Returns true if `sender`, the value of a `from:` filter, clearly means an account: it is "me", starts with
+// "@", or is an account's name in the same case. So "Anna" does not count as the account "anna".
 base::Result<bool> names_an_account(CliContext& context, const std::string& sender) {
-  if (sender.starts_with('@') || base::to_lower_ascii(sender) == "me") {
+  if (sender.starts_with('@') || sender == "me") {
     return true;
   }
   v1::GetAccountRequest request;
@@ -137,25 +138,27 @@ base::Result<bool> names_an_account(CliContext& context, const std::string& send
       response.error().code != base::Code::invalid_argument) {
     return std::unexpected(response.error());
   }
-  return response.has_value();
+  return response && response->account().name() == sender;
 }
 
 // Returns the part of the query for one argument. The shell passes from:"Anna Schmidt" in the same form as
-// the complete query "from:ann lunch". The argument counts as a complete query if its first word names an
-// account, so that nobody can change the result by choosing a display name. Otherwise it counts as one name
-// if somebody has that name.
-base::Result<std::string> to_query_part(CliContext& context, const std::string& word) {
+// the complete query "from:ann lunch". The argument counts as a complete query if it is the only argument
+// and its first word names an account, so that nobody can change the result by choosing a display name.
+// Otherwise it counts as one name if somebody has that name.
+base::Result<std::string> to_query_part(CliContext& context, const std::string& word, bool is_only_argument) {
   std::string quoted = restore_quotes(word);
   if (quoted == word || !word.starts_with("from:")) {
     return quoted;
   }
-  const std::size_t sender_start = word.find(':') + 1;
-  const auto is_account = names_an_account(context, word.substr(sender_start, word.find(' ') - sender_start));
-  if (!is_account) {
-    return std::unexpected(is_account.error());
-  }
-  if (*is_account) {
-    return word;
+  if (is_only_argument) {
+    const std::size_t start = word.find(':') + 1;
+    const auto is_account = names_an_account(context, word.substr(start, word.find(' ') - start));
+    if (!is_account) {
+      return std::unexpected(is_account.error());
+    }
+    if (*is_account) {
+      return word;
+    }
   }
   v1::SearchMessagesRequest request;
   request.set_query(quoted);
@@ -175,7 +178,7 @@ ExitCode search_messages(RpcHelper& rpc, const EditAndSearchArgs& args) {
     if (!base::is_utf8(word)) {
       return rpc.context().fail_usage("the search terms are not UTF-8");
     }
-    const auto part = to_query_part(rpc.context(), word);
+    const auto part = to_query_part(rpc.context(), word, args.words.size() == 1);
     if (!part) {
       return rpc.context().fail(part.error());
     }
