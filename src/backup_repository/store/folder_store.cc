@@ -35,7 +35,9 @@ std::unexpected<Error> error_with_remedy(int code, std::string message) {
     return fail(ErrorKind::no_space, message + kNoSpaceRemedy);
   }
   if (code == EROFS) {
-    message += "; under systemd, add the folder to the service's ReadWritePaths= (systemctl edit parleyd)";
+    message +=
+        "; under systemd, add the folder to the service's ReadWritePaths= (systemctl edit parleyd), and in a "
+        "container, mount a writable volume there";
   } else if (code == EACCES) {
     message +=
         "; the user that runs parleyd must own the backup folder, and be able to enter its parent folders";

@@ -23,7 +23,7 @@ PROJECT = f"parley-test-{os.getpid()}"
 NODES = range(1, 6)
 # The shell blocks of docs/operate/containers.md in their order. If that page gets another block, this line fails, so
 # that no block goes untested.
-COMPOSE_UP, COMPOSE_DOWN, BUILD_IMAGE, RUN_ONE_SERVER = shell_blocks(["containers"]).values()
+COMPOSE_UP, COMPOSE_DOWN, BUILD_IMAGE, RUN_ONE_SERVER, RESTORE = shell_blocks(["containers"]).values()
 
 
 class Containers(ProgramTest):
@@ -79,30 +79,45 @@ class Containers(ProgramTest):
         for node in NODES:
             self.assertEqual([each["body"] for each in self.call(node, "MessageService/ListMessages", token)["messages"]],
                              [*(f"at {number}" for number in NODES), "without two"])
-        self.assertIn("5 of 5", self.command("podman", "exec", f"{PROJECT}_node1_1", "parley", "cluster", "doctor", "--data", "/var/lib/parley"))
+        doctor = ("podman", "exec", f"{PROJECT}_node1_1", "parley", "cluster", "doctor", "--data", "/var/lib/parley")
+        wait_until(lambda: self.run_program(*doctor).returncode == 0 and "5 of 5" in self.command(*doctor, code=None),
+                   "the doctor finds five working voters and no problem")
 
-    def test_one_server_requires_an_invitation_and_keeps_its_account_in_a_restart(self) -> None:
-        def call(method: str, **fields: Any) -> Any:
-            with contextlib.suppress(ValueError):
-                return json.loads(self.command(
-                    *self.in_namespace, "curl", "-s", "--noproxy", "*", "--cacert", "authority.crt", "--json", json.dumps(fields),
-                    "--resolve", "chat.example.org:443:127.0.0.1", f"https://chat.example.org/parley.v1.{method}", code=None))
+    def run_documented(self, script: str) -> str:
+        """Runs a documented script with this test's own volumes, container and image, so that a real chat stays untouched."""
+        script = script.replace("-v parley-", f"-v {PROJECT}-")
+        script = re.sub(r"(--name|exec|stop|start) parley\b", rf"\1 {PROJECT}", script)
+        script = re.sub(r"(\$VOLUMES|--entrypoint parley) parley ", rf"\1 {self.image} ", script)
+        return self.command(*self.in_namespace, "sh", "-ec", script)
 
-        # Give the volumes, the container and the image this test's own names, so that a real chat stays untouched.
-        script = re.sub(r"-v parley-", f"-v {PROJECT}-", RUN_ONE_SERVER)
-        script = re.sub(r"(--name|exec) parley ", rf"\1 {PROJECT} ", script).replace(" parley \\\n", f" {self.image} \\\n")
+    def call_one_server(self, method: str, token: str = "", **fields: Any) -> Any:
+        """Calls the method over TLS at the chat's domain. Returns the response, which may be an error."""
+        return json.loads(self.command(
+            *self.in_namespace, "curl", "-s", "--noproxy", "*", "--cacert", "authority.crt", "--json", json.dumps(fields),
+            *(["--oauth2-bearer", token] if token else []),
+            "--resolve", "chat.example.org:443:127.0.0.1", f"https://chat.example.org/parley.v1.{method}"))
+
+    def test_one_server_requires_an_invitation_and_can_be_restored(self) -> None:
+        def register(**fields: str) -> Any:
+            return self.call_one_server("AccountService/CreateAccount", name="ann", password=PASSWORD, requestId=request_id(), **fields)
+
+        def send(body: str) -> None:
+            self.assertIn("position", self.call_one_server("MessageService/SendMessage", token, recipient="ann", body=body, requestId=request_id()))
+
         self.addCleanup(self.command, "podman", "volume", "rm", "--force", *(f"{PROJECT}-{name}" for name in ("data", "tls", "backups")))
         self.addCleanup(self.command, *self.in_namespace, "podman", "rm", "--force", "--ignore", PROJECT)
-        output = self.command(*self.in_namespace, "sh", "-ec", script)
+        output = self.run_documented(RUN_ONE_SERVER)
         self.command("podman", "cp", f"{PROJECT}:/etc/parley/tls/authority.crt", "authority.crt")
+        self.assertIn("invitation", register().get("message", "the account was created"))
+        token = register(invitation=re.findall(r"https://chat\.example\.org/\S*/(\S+)", output)[0])["token"]
 
-        account = {"name": "ann", "password": PASSWORD}
-        self.assertIn("invitation", call("AccountService/CreateAccount", **account, requestId=request_id())["message"])
-        invitation = re.findall(r"https://chat\.example\.org/\S*/(\S+)", output)[0]
-        self.assertIn("token", call("AccountService/CreateAccount", **account, invitation=invitation, requestId=request_id()))
+        send("before the backup")
         self.command("podman", "exec", PROJECT, "parley", "cluster", "backups", "now", "--data", "/var/lib/parley")
-        self.command(*self.in_namespace, "podman", "restart", PROJECT)
-        wait_until(lambda: "token" in (call("AccountService/LogIn", **account) or {}), "ann can log in after the restart")
+        send("after the backup")
+        variables = "".join(re.findall(r"^[A-Z]+=.*\n", RUN_ONE_SERVER, re.MULTILINE))
+        self.run_documented(variables + RESTORE)
+        messages = self.call_one_server("MessageService/ListMessages", token)["messages"]
+        self.assertEqual([message["body"] for message in messages], ["before the backup"])
 
 
 if __name__ == "__main__":
