@@ -46,8 +46,9 @@ std::optional<Finding> check_certificate(const NodeReport& node) {
   // than kRenewWithin_s. diagnose_tasks() checks that certificate instead.
   const double left_s = node.uses_acme ? kRenewWithin_s : node.certificate_left_s.value_or(kRenewWithin_s);
   if (node.certificate_problem == "invalid_cluster_ca") {
-    return certificate_finding(Health::wrong, "has a cluster CA that has expired or is not valid yet",
-                               "check its clock, because a CA is valid for 20 years");
+    return certificate_finding(
+        Health::wrong, "has a cluster CA that has expired or is not valid yet",
+        "a CA is valid for 20 years, so its clock is probably wrong; correct the clock");
   }
   if (node.is_certificate_refused) {
     return certificate_finding(

@@ -179,7 +179,8 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
   }
   if (node.is_address_taken) {
     return fmt::format(
-        "if the other node has replaced node {0}, run parley cluster remove {0}; if node {0} still has its "
+        "if the node at that address has replaced node {0}, run parley cluster remove {0}; if node {0} still "
+        "has its "
         "data, start it at another address with parley setup --address",
         node.id);
   }

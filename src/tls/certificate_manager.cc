@@ -57,8 +57,8 @@ CertificateProblem CertificateManager::check_in_use(std::int64_t now_unix_s) con
       !dates.empty()) {
     return {ProblemKind::invalid_cluster_ca,
             "the cluster's CA in " + ca_certificate_file(options_.folder) + " " + dates +
-                ", so nodes and clients reject its certificates; check this machine's clock, because a CA "
-                "is valid for 20 years"};
+                ", so nodes and clients reject its certificates; a CA is valid for 20 years, so this "
+                "machine's clock is probably wrong; correct the clock"};
   }
   if (public_credential_) {
     CertificateProblem found = verify_chain(*public_credential_, {}, now_unix_s);

@@ -18,8 +18,8 @@ std::unexpected<base::Error> refusal_for_removed_node(const Request& request, co
   return refusal(
       "ALREADY_SET_UP",
       problem +
-          ". To rejoin, run `parley cluster invite` on a member, and paste its line here with "
-          "--start-over. Without such a line, --start-over begins a new, empty chat. In both cases, "
+          ". To rejoin, run `parley cluster invite` on a member, paste the printed command here, "
+          "and add --start-over. On its own, --start-over begins a new, empty chat. In both cases, "
           "the old data is set aside without being deleted");
 }
 

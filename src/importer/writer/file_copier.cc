@@ -61,7 +61,7 @@ Result<chat::FileId> FileCopier::create(const File& file, std::uint64_t size_byt
   if (created->verdict != chat::Verdict::done) {
     return std::unexpected(
         "the chat's files have reached their total size limit; raise it with `parley admin limits --cluster "
-        "SIZE`, and add the node's `--data` if you are not logged in as an admin");
+        "SIZE`, and add `--data` with the node's data folder if you are not logged in as an admin");
   }
   ++counts.files;
   counts.files_to_download += file.download_url.empty() ? 0U : 1U;

@@ -38,7 +38,7 @@ export function statusDescription(status: DeliveryStatus): string {
     case 'read':
       return 'Read';
     case 'failed':
-      return 'Not sent, or not confirmed';
+      return 'Sending failed, or could not be confirmed.';
   }
 }
 
