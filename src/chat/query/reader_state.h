@@ -30,7 +30,8 @@ struct Reader::State {
   State(std::unique_ptr<SQLite::Database> opened, const FormatLimits& format_limits,
         std::shared_ptr<const ChangeJournal> change_journal);
 
-  // Reads the state row of a new read snapshot, and discards the cached rows that are not valid in it.
+  // Reads the applied position and the other metadata (StateRow) of a new read snapshot. Then updates or
+  // discards the cached rows that have changed since the previous snapshot.
   void load_snapshot();
   void apply_to_caches(const CommitChanges& commit);
   void clear_caches();
