@@ -50,9 +50,11 @@ base::Result<DataStep> step_for_join(const Request& request, const Machine& mach
     return DataStep::keep;
   }
   if (is_in_that_cluster) {
-    return refusal("ALREADY_MEMBER", fmt::format("this machine is node {} of that cluster already; paste the "
-                                                 "line on the machine that you want to add",
-                                                 id));
+    return refusal("ALREADY_MEMBER",
+                   fmt::format("this machine is node {0} of that cluster already; paste the "
+                               "line on the machine that you want to add. If node {0} has been removed, "
+                               "stop it, and run the line here again with --start-over",
+                               id));
   }
   if (request.starts_over) {
     return DataStep::join;
