@@ -193,6 +193,30 @@ ExitCode run_backups_command(CliContext& context, const BackupsArgs& args) {
   return back_up_now(context, data_folder_for(args, *settings));
 }
 
+void warn_about_keys(KeyChange change, bool as_json) {
+  if (change == KeyChange::unknown) {
+    print_warning("KEYS_NOT_CHECKED",
+                  "this command could not check whether the cluster had to replace its keys for push, "
+                  "webhooks and logins; the node's log has a warning if it did",
+                  as_json);
+  } else if (change == KeyChange::still_unreadable) {
+    print_warning(
+        "KEYS_UNREADABLE",
+        "this cluster still cannot decrypt its keys for push, webhooks and logins; if a CA rotation is in "
+        "progress, run this command again after the rotation to replace the keys",
+        as_json);
+  } else if (change == KeyChange::replaced) {
+    print_warning(
+        "KEYS_REPLACED",
+        "this cluster could not decrypt its keys for push, webhooks and logins, and has replaced them. If "
+        "you use single sign-on, enter the client secret again with parley admin sso set "
+        "--client-secret-file FILE. Run parley admin hook rotate ID for every outgoing hook and slash "
+        "command. People who use an authenticator app need a recovery code, a passkey or parley admin "
+        "reset-second-factor. Browsers get pushes again when the web app is next opened.",
+        as_json);
+  }
+}
+
 ExitCode confirm_restore(CliContext& context, const std::string& data) {
   auto admin = connect_to_local_node(context, data);
   if (!admin) {
@@ -207,36 +231,15 @@ ExitCode confirm_restore(CliContext& context, const std::string& data) {
   };
   const KeyState before = check_keys();
   const auto outcome = admin->write<v1::ConfirmRestoreResponse>(v1::ConfirmRestoreRequest(), call);
-  const KeyChange change = infer_key_change(before, before == KeyState::readable ? before : check_keys());
   progress.end();
   const ExitCode code = context.finish_write(outcome, [](const v1::ConfirmRestoreResponse& response) {
     print_line(response.was_unconfirmed()
                    ? "this cluster now replaces the original one, and resumes backups and outgoing requests"
                    : "this cluster is already confirmed, or was never restored");
   });
-  if (code != ExitCode::done) {
-    return code;
-  }
-  if (change == KeyChange::unknown) {
-    print_warning("KEYS_NOT_CHECKED",
-                  "this command could not check whether the cluster had to replace its keys for push, "
-                  "webhooks and logins; the node's log has a warning if it did",
-                  context.json());
-  } else if (change == KeyChange::still_unreadable) {
-    print_warning(
-        "KEYS_UNREADABLE",
-        "this cluster still cannot decrypt its keys for push, webhooks and logins; if a CA rotation is in "
-        "progress, run this command again after the rotation to replace the keys",
-        context.json());
-  } else if (change == KeyChange::replaced) {
-    print_warning(
-        "KEYS_REPLACED",
-        "this cluster could not decrypt its keys for push, webhooks and logins, and has replaced them. If "
-        "you use single sign-on, enter the client secret again with parley admin sso set "
-        "--client-secret-file FILE. Run parley admin hook rotate ID for every outgoing hook and slash "
-        "command. People who use an authenticator app need a recovery code, a passkey or parley admin "
-        "reset-second-factor. Browsers get pushes again when the web app is next opened.",
-        context.json());
+  // ConfirmRestore never replaces readable keys, so they need no second check.
+  if (code == ExitCode::done && before != KeyState::readable) {
+    warn_about_keys(infer_key_change(before, check_keys()), context.json());
   }
   return code;
 }
