@@ -203,9 +203,10 @@ class BackupWriter {
     return write_object(blob.id, *contents, Compression::none);
   }
 
-  // A backup lists its blob ids in a series of indexes. An id that has zeros in ten fixed bits closes the
-  // current index, so an index has 1,024 entries on average. These boundaries depend only on the ids. A new
-  // blob therefore normally changes just one index, and consecutive backups share the other indexes.
+  // A backup lists its blob ids in a series of indexes. The ids are hashes, so about one id in 1,024 has
+  // zeros in the ten bits that are tested below. Each such id ends the current index. The boundaries between
+  // the indexes thus depend only on the ids, so a new blob normally changes just one index, and consecutive
+  // backups share the other indexes.
   Result<void> add_to_index(const ObjectId& id) {
     constexpr std::size_t kMaxIndexEntries = 16'384;
     open_index_.push_back(id);

@@ -180,8 +180,7 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
   if (node.is_address_taken) {
     return fmt::format(
         "if the node at that address has replaced node {0}, run parley cluster remove {0}; if node {0} still "
-        "has its "
-        "data, start it at another address with parley setup --address",
+        "has its data, start it at another address with parley setup --address",
         node.id);
   }
   if (is_ca_rotating) {

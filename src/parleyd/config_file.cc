@@ -23,7 +23,8 @@ enum class Kind : std::uint8_t { text, number, text_or_number, boolean };
 struct Key {
   std::string_view name;
   Kind kind;
-  // A value to show in errors. It is set for the addresses, for which a bare port number is a likely mistake.
+  // A valid value, which the error for a value of the wrong type shows. Only the listening addresses have an
+  // example, because people are likely to write a bare port number there, as in `http = 8080`.
   std::string_view example;
 };
 

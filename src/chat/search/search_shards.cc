@@ -272,7 +272,8 @@ struct SearchShards::Shard {
   SQLite::Database& db;
   Row row;
   bool is_saved = true;
-  // True if the shard's table of changes stores a TermFilter that covers all of the shard's words and tags.
+  // True if the shard has an up-to-date TermFilter, the Bloom filter with which a search can skip the shard.
+  // The filter is stored in the table that `changes` names.
   bool has_filter = false;
   std::optional<TermFilter> filter;  // A copy of the stored TermFilter. Empty until a search loads it.
   std::string table;

@@ -11,9 +11,10 @@
 namespace parley::chat {
 namespace {
 
-// No ending is removed from a shorter word. The remaining root may be a single letter, as "t" in "ties".
+// The minimum length of a word from which an ending is removed. The remaining root may be a single letter, as
+// "t" in "ties".
 constexpr std::size_t kMinWordLetters = 2;
-// The rules for a doubled last letter and for a singular that ends in "s" do not apply to a shorter word.
+// The minimum length of a word for ends_in_double_letter() and is_plural_of_word_in_s().
 constexpr std::size_t kMinLettersForSpellingRules = 3;
 
 struct Ending {

@@ -1,4 +1,5 @@
-// Tells from a node's health findings whether the cluster can decrypt its keys for push, webhooks and logins.
+// Uses a node's health findings to determine whether the cluster can decrypt its keys for push, webhooks and
+// logins, and whether ConfirmRestore has replaced those keys.
 #pragma once
 
 #include <cstdint>

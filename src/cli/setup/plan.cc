@@ -359,8 +359,9 @@ void warn_about_dns(const Machine& machine, Plan& plan) {
                          host, fmt::join(found, ", "), own)});
 }
 
-// The operator usually gives the --s3-* flags for the backups, but the file store uses the same settings. A
-// change is not an error, because the store's address or credentials may really have changed.
+// Adds a warning if the request changes an S3 setting on a machine that uses a file store. The operator
+// usually means the --s3-* flags only for the backups, but the file store uses the same settings. The request
+// is not refused, because the file store's address or credentials may really have changed.
 void warn_if_file_store_is_affected(const Request& request, const Machine& machine, Plan& plan) {
   if (!is_turned_on(machine.settings, "file-store") || !is_turned_on(plan.settings, "file-store")) {
     return;

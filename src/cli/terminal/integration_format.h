@@ -19,7 +19,7 @@ namespace parley::cli {
 [[nodiscard]] std::string format_rate_limit(const v1::RateLimit& limit);
 
 // Prints one line for each delivery, and a warning if the deliveries of some nodes are missing.
-// If the list is empty, prints a note that calls the missing entries `subject`, such as "failed pushes".
+// If the list is empty, prints "no SUBJECT are recorded", where `subject` is, for example, "failed pushes".
 void print_deliveries(const v1::ListDeliveriesResponse& response, std::string_view subject, bool as_json);
 
 }  // namespace parley::cli

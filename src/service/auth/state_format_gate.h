@@ -23,9 +23,9 @@ void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat for
 // Returns the call's origin (its address and program), for a command in which the origin is optional. Returns
 // nullopt unless all members are known to support a state format that can store origins.
 //
-// An Origin also serves to upgrade the state early, before a feature needs the newer format. This function
-// sets Origin::format to the newest state format that all members support. Applying the command then raises
-// the state to that format.
+// This function also sets Origin::format to the newest state format that all members support. Applying the
+// command converts the state to that format. After an upgrade, the state is thus converted soon, and not only
+// when somebody first uses a new feature.
 [[nodiscard]] std::optional<chat::Origin> origin_if_supported(const CallBase& call);
 
 }  // namespace parley::service

@@ -179,8 +179,8 @@ function Screens() {
   });
   // Reset the view only at the moment when a session ends, and not whenever nobody is logged in. If a user
   // opens a link to a room or message before logging in, the link therefore survives until after the login.
-  // `notice` is a text for the login screen, for example that the session has expired. If the session ended
-  // with such a text, the room or message on screen stays in the URL for the next login.
+  // `notice` explains on the login screen why the session ended, for example because it has expired. If there is a
+  // notice, the URL keeps the current room or message, so that the user returns there after logging in again.
   const wasSignedIn = useRef(false);
   useSignalEffect(() => {
     const now = app.session.value;
