@@ -92,7 +92,8 @@ void Replicator::request_receipt(base::NodeId to) {
     }
   }
   if (!receipt_id.is_none()) {
-    // If no receipt arrives, the blobs count towards kConnectionWindowBytes until the peer has stored them.
+    // If no receipt arrives, each blob counts towards kConnectionWindowBytes until its PutResult arrives, or
+    // until a probe shows that the blob or its PutResult was lost.
     env_.send(to, {receipt_id, FetchRequest{}});
   }
 }

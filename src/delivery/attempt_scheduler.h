@@ -71,9 +71,10 @@ class AttemptScheduler {
     std::set<Rank> candidates;
     std::size_t in_flight = 0;
   };
-  // Lets next() find the best candidate without visiting every group. The map has one entry for each group
-  // with candidates. The key is the group's lowest rank, and the value is the group's number of attempts in
-  // flight. There is one such map for each Responsiveness.
+  // An index of the groups that have one particular Responsiveness. Each of these groups has an entry while
+  // it has candidates. The key is the rank of the candidate that goes first in the group, and the value is
+  // the group's number of attempts in flight. The map is sorted by rank, so next() can stop at the first
+  // group that may start an attempt.
   using FirstCandidates = std::map<Rank, std::size_t>;
 
   // Calls `change` with the group's state, and updates `first_candidates_`.

@@ -66,8 +66,8 @@ TEST(LabSearch, RandomSearchAloneFindsAShortCounterexample) {
 }
 
 // Checks that the built-in counterexamples of up to three steps are as short as possible. The test runs every
-// schedule of up to two steps, and expects that none breaks a promise in fewer steps than the built-in
-// example for that promise.
+// schedule of up to two steps that enumerate_schedules() lists, and expects that none breaks a promise in
+// fewer steps than the built-in example for that promise.
 TEST(LabSearch, NoExampleIsLongerThanWhatTheEnumerationFinds) {
   const std::vector<Example> examples = all_examples();
   for (const char* const name : {"bully", "write-to-all", "raft"}) {

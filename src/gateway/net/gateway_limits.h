@@ -55,7 +55,8 @@ struct GatewayLimits {
   // How long a post to an incoming hook may take, including retries during an election. Many senders give up
   // after 10 seconds.
   std::chrono::milliseconds hook_timeout{9'000};
-  // Limits for the posts that wait for a retry. Further posts get the status 503 at once.
+  // Limits for the posts that wait for a retry. A post that needs a retry but would exceed a limit gets the
+  // status 503 at once.
   std::size_t max_waiting_hook_posts = 1'024;
   std::size_t max_waiting_hook_bytes = 32UL * 1024 * 1024;
   // Limits for the streams that need no token. Further streams fail with RESOURCE_EXHAUSTED.

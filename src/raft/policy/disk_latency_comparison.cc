@@ -16,8 +16,8 @@ constexpr std::uint64_t kMinLeadTicks = 2;
 // many election timeouts, which is five minutes by default.
 constexpr std::uint64_t kSlowWriteMemoryTimeouts = 1'000;
 // A leader with a blocked disk waits before it hands over to a follower. The slower that follower's own
-// writes have been, the longer the leader waits (see is_better()). This is the limit of that wait, in
-// election timeouts.
+// writes have been, the longer the leader waits. is_better() describes the two waits that must pass. This is
+// the limit of each wait, in election timeouts.
 constexpr std::uint64_t kMaxDelayTimeouts = 3;
 
 }  // namespace
