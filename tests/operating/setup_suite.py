@@ -397,6 +397,7 @@ class Setup(ProgramTest):
         self.assertEqual({path: path.stat().st_uid for path in [host.config, *owned]}, {host.config: 0} | dict.fromkeys(owned, user))
         (self.folder / "private").mkdir(mode=0o700)
         self.assertIn("may not enter one of the parent folders", self.setup_messages(host, "--backup-to", "private/new", program=parley))
+        self.assertRegex(self.run_program(parley, "setup", *host.flags).stdout, "Backups: +They will fail")
         host.data.chmod(0o700)
         as_third_user = ["setpriv", f"--reuid={user - 1}", f"--regid={user - 1}", "--clear-groups"]
         self.assertIn(f"may not access the installed node's data folder {host.data}",

@@ -39,6 +39,8 @@ class Completion {
     summary_.backup_location =
         is_turned_on(plan_.settings, "backup-to") ? plan_.settings.at("backup-to") : "";
     summary_.is_backup_location_default = summary_.backup_location == machine_.paths.default_backups;
+    summary_.is_backup_folder_unreachable =
+        NodeService(machine_).is_locked_out_of(backup_folder_of(plan_.settings));
     summary_.backup_key_file = value_of(plan_.settings, "backup-key-file");
     summary_.has_new_backup_key = plan_.creates_backup_key;
     summary_.starts_at_boot = machine_.uses_systemd;

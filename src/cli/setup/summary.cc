@@ -83,9 +83,12 @@ std::string describe_certificate(const Summary& summary) {
       cause, knows_retry ? " at " + ordered.next_attempt : "");
 }
 
-std::string describe_backups(const Summary& summary) {
-  if (summary.backup_location.empty()) {
-    return "Off. Turn them on with `parley setup --backup-to LOCATION`.";
+std::string describe_backup_location(const Summary& summary) {
+  if (summary.is_backup_folder_unreachable) {
+    return fmt::format(
+        "They will fail, because the node's user may not enter one of the parent folders of {}. Change that "
+        "folder's permissions, or choose another location with `parley setup --backup-to LOCATION`.",
+        summary.backup_location);
   }
   std::string text =
       fmt::format("Automatic{}, to {}.", summary.backup_key_file.empty() ? "" : " and encrypted",
@@ -101,6 +104,14 @@ std::string describe_backups(const Summary& summary) {
         " This command has not tested whether the node can write to that bucket. Check that with `parley "
         "cluster backups now`.";
   }
+  return text;
+}
+
+std::string describe_backups(const Summary& summary) {
+  if (summary.backup_location.empty()) {
+    return "Off. Turn them on with `parley setup --backup-to LOCATION`.";
+  }
+  std::string text = describe_backup_location(summary);
   if (summary.has_new_backup_key) {
     text += fmt::format(" Copy the key {} to a safe place now, because no backup can be restored without it.",
                         summary.backup_key_file);

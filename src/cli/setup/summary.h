@@ -29,6 +29,7 @@ struct Summary {
 
   std::string backup_location;  // Empty if backups are off.
   bool is_backup_location_default = false;
+  bool is_backup_folder_unreachable = false;  // The node's user may not enter one of its parent folders.
   std::string backup_key_file;
   bool has_new_backup_key = false;
 
