@@ -112,15 +112,16 @@ bool is_last_backup_elsewhere(const BackupState& backups) {
          without_final_slashes(backups.last_good_location) != without_final_slashes(backups.location);
 }
 
+// Returns true if the last good backup is on a local disk, and so exists only on the machine that made it. If
+// that backup was made with a different backup-to setting, this node cannot examine the location. It then
+// assumes that any folder is on a local disk.
+bool is_last_backup_on_one_machine(const BackupState& backups) {
+  return is_last_backup_elsewhere(backups) ? backups.last_good_location.starts_with('/')
+                                           : backups.is_on_local_disk;
+}
+
 std::string describe_last_backup(const BackupState& backups, std::int64_t now_unix_s) {
-  // A folder on a local disk exists on only one machine, so for such a folder the text also names the node
-  // that made the backup. There are two cases:
-  // - If the backup is in this node's backup-to location, `is_on_local_disk` says whether that location is on
-  //   a local disk.
-  // - If the backup was made with a different backup-to setting, this node cannot examine the location. It
-  //   then assumes that any folder is on a local disk.
-  const bool names_node = is_last_backup_elsewhere(backups) ? backups.last_good_location.starts_with('/')
-                                                            : backups.is_on_local_disk;
+  const bool names_node = is_last_backup_on_one_machine(backups);
   return fmt::format("the last good backup is {} old, in {}{}",
                      describe_duration(now_unix_s - backups.last_good_unix_s), backups.last_good_location,
                      names_node ? fmt::format(" on node {}", backups.last_good_node) : "");
@@ -149,6 +150,12 @@ Finding check_backup_age(const BackupState& backups, std::int64_t now_unix_s) {
   if (is_overdue) {
     return {kBackups, Health::wrong, description + "; at least two scheduled backups were missed",
             "check that a majority of the nodes runs, then run parley cluster backups now", kBackUpNow};
+  }
+  if (has_backup && backups.is_last_good_node_removed && is_last_backup_on_one_machine(backups)) {
+    return {kBackups, Health::warning,
+            fmt::format("{}; node {} is no longer a member, so that backup may be lost", description,
+                        backups.last_good_node),
+            "run parley cluster backups now to make a backup on a current member", kBackUpNow};
   }
   return {kBackups, Health::ok, description};
 }

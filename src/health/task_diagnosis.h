@@ -29,11 +29,12 @@ struct BackupState {
   std::int64_t scheduled_since_unix_s = 0;
   std::int64_t last_good_unix_s = 0;
   std::uint32_t last_good_node = 0;
-  std::string last_good_location;  // The backup-to setting with which the last good backup was made.
-  std::uint32_t running_node = 0;  // 0 if no backup is running.
-  std::string last_error;          // Empty if the last attempt succeeded.
-  std::string warning;             // A problem that did not make the last good backup fail, with its remedy.
-  bool is_on_local_disk = false;   // `location` is a folder on a disk of the node's own machine.
+  bool is_last_good_node_removed = false;  // `last_good_node` is no longer a member of the cluster.
+  std::string last_good_location;          // The backup-to setting with which the last good backup was made.
+  std::uint32_t running_node = 0;          // 0 if no backup is running.
+  std::string last_error;                  // Empty if the last attempt succeeded.
+  std::string warning;            // A problem that did not make the last good backup fail, with its remedy.
+  bool is_on_local_disk = false;  // `location` is a folder on a disk of the node's own machine.
 };
 
 // A rotation of the cluster's CA that has not finished.

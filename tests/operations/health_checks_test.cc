@@ -13,6 +13,7 @@
 #include "operations/health/api_messages.h"
 #include "operations/health/local_disk.h"
 #include "tests/operations/fake_cluster.h"
+#include "tests/support/captured_log.h"
 
 namespace parley::operations {
 namespace {
@@ -109,6 +110,31 @@ TEST_F(HealthChecksTest, NamesTheLocationThatHoldsTheLastBackup) {
                           .places = {{.location = "s3://used"}}};
   const std::string description = find("backups").value().description();
   EXPECT_TRUE(description.ends_with("in s3://used")) << description;
+}
+
+TEST_F(HealthChecksTest, WarnsIfOnlyARemovedNodeHasTheLastBackup) {
+  const auto severity_of_backup = [this](std::uint32_t node, const std::string& location) {
+    backups_ = BackupStatus{.location = "s3://b",
+                            .interval_s = 60,
+                            .last_good_unix_s = cluster_.now_unix_s(),
+                            .last_good_node = base::NodeId(node),
+                            .places = {{.location = location}}};
+    return find("backups").value().severity();
+  };
+  EXPECT_EQ(severity_of_backup(3, "/var/backups/parley"), v1::SEVERITY_OK);
+  EXPECT_EQ(severity_of_backup(4, "s3://b"), v1::SEVERITY_OK);
+  EXPECT_EQ(severity_of_backup(4, "/var/backups/parley"), v1::SEVERITY_WARNING);
+}
+
+TEST_F(HealthChecksTest, LogsOnceThatTheClusterIsARehearsal) {
+  const parley::testing::CapturedLog log;
+  monitor_.sample();
+  EXPECT_TRUE(log.lines().empty());
+  cluster_.restore();
+  monitor_.sample();
+  monitor_.sample();
+  ASSERT_EQ(log.lines().size(), 1);
+  EXPECT_TRUE(log.lines().front().contains("parley cluster confirm-restore"));
 }
 
 TEST_F(HealthChecksTest, MetricsKeepTheirValuesWhileTheStateIsUnreadable) {

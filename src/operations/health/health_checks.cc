@@ -27,7 +27,7 @@ std::string data_option_for(const std::string& data_folder) {
   return " --data " + base::quote_for_shell(folder);
 }
 
-health::TaskStates to_task_states(const TaskSample& sample) {
+health::TaskStates to_task_states(const TaskSample& sample, const node::NodeStatus& status) {
   health::TaskStates states{.rotation = sample.rotation,
                             .is_restore_unconfirmed = sample.is_restore_unconfirmed};
   if (const auto& certificate = sample.public_certificate) {
@@ -47,6 +47,8 @@ health::TaskStates to_task_states(const TaskSample& sample) {
         .scheduled_since_unix_s = backups->scheduled_since_unix_s,
         .last_good_unix_s = backups->last_good_unix_s,
         .last_good_node = backups->last_good_node.value(),
+        .is_last_good_node_removed =
+            std::ranges::count(status.nodes, backups->last_good_node, &node::MemberStatus::id) == 0,
         .last_good_location = backups->places.empty() ? "" : backups->places.front().location,
         .running_node = backups->running_node.value(),
         .last_error = backups->last_error,
@@ -97,7 +99,8 @@ v1::GetHealthResponse HealthChecks::get_health() {
   const std::string self = fmt::format("node {}", status.self.value());
   std::vector<health::Finding> findings = health::diagnose(
       reports.nodes, status.writable, {.node = self, .machine = self}, sample.rotation.has_value());
-  std::ranges::move(health::diagnose_tasks(to_task_states(sample), now_unix_s), std::back_inserter(findings));
+  std::ranges::move(health::diagnose_tasks(to_task_states(sample, status), now_unix_s),
+                    std::back_inserter(findings));
   for (const health::Finding& finding : findings) {
     *response.add_findings() = to_message(finding);
   }

@@ -1,5 +1,7 @@
 #include "operations/health/task_monitor.h"
 
+#include <spdlog/spdlog.h>
+
 #include "operations/cluster/restore_guard.h"
 
 namespace parley::operations {
@@ -17,7 +19,13 @@ TaskSample TaskMonitor::sample() {
   if (rotation) {
     record_rotation(*rotation);
   }
-  newest_.is_restore_unconfirmed = is_rehearsal.value_or(newest_.is_restore_unconfirmed);
+  const bool was_rehearsal = newest_.is_restore_unconfirmed;
+  newest_.is_restore_unconfirmed = is_rehearsal.value_or(was_rehearsal);
+  if (newest_.is_restore_unconfirmed && !was_rehearsal) {
+    spdlog::info(
+        "this cluster was restored or recovered and counts as a rehearsal, so its backups and outgoing "
+        "requests are paused; if it replaces the original cluster, run `parley cluster confirm-restore`");
+  }
   return newest_;
 }
 

@@ -39,7 +39,8 @@ class TaskMonitor final : public Task {
       : cluster_(cluster), sources_(std::move(sources)) {}
 
   // Reads the status of the other tasks, and returns the new sample. The call may block on the database. If a
-  // read fails, the corresponding field of the sample keeps its previous value.
+  // read fails, the corresponding field of the sample keeps its previous value. The first sample that finds
+  // the cluster to be a rehearsal also logs that fact.
   TaskSample sample();
   // Returns the metrics from the newest sample. Unlike sample(), it never blocks.
   [[nodiscard]] service::OperationsMetrics metrics() const;
