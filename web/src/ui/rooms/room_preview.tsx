@@ -102,11 +102,10 @@ export function RoomPreview({ peer }: { readonly peer: Peer }) {
   const isLoaded = rooms.isLoaded.value;
   const returnCount = useReturnCount();
   // The cluster sends a room's events only to its members, so a preview does not learn of edits and deletions. It is
-  // therefore loaded again when the user returns to the tab, or opens the same room again, which increments
-  // `composerFocus`.
+  // therefore loaded again when the user returns to the tab, or opens the same room again.
   const found = useQuery(
     () => (isLoaded ? rooms.find(peer.name.slice(1), peer.conversationId) : undefined),
-    [isLoaded, view.app.connection.value.kind, returnCount, view.composerFocus.value],
+    [isLoaded, view.app.connection.value.kind, returnCount, view.openCount.value],
   );
   useEffect(() => {
     if (found?.ok) view.setConversationId(found.value.id, `#${found.value.name}`);

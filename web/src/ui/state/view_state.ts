@@ -67,6 +67,7 @@ interface Transient {
   readonly isSsoReturn: Signal<boolean>; // True while a login through single sign-on is being finished.
   readonly profileCard: Signal<ShownProfile | null>;
   readonly composerFocus: Signal<number>; // Increment it to move the focus to the composer.
+  readonly openCount: Signal<number>; // Increases whenever the user opens a conversation, even the one that is shown.
   readonly jumpTarget: Signal<bigint | null>; // The message that the open conversation should jump to.
   readonly threadJumpTarget: Signal<bigint | null>; // The reply that the open thread should jump to.
   // True if the user chose the jump's target in Activity, through a notification, or with the "Next mention"
@@ -161,6 +162,7 @@ const createTransient = (): Transient => ({
   isSsoReturn: signal(isSsoResponse(location.search)),
   profileCard: signal(null),
   composerFocus: signal(0),
+  openCount: signal(0),
   jumpTarget: signal(null),
   threadJumpTarget: signal(null),
   jumpIsActivity: signal(false),
@@ -183,6 +185,7 @@ function createNavigation(router: Router, state: Transient, isNarrow: View['isNa
       state.jumpTarget.value = jump ?? null;
       state.threadJumpTarget.value = threadJump ?? null;
       state.jumpIsActivity.value = isActivity;
+      if (place.peer) state.openCount.value += 1;
       if (place.peer && jump === undefined) state.composerFocus.value += 1;
       if (state.searchPanel.peek() === 'front') state.searchPanel.value = 'behind';
       // If the window is too narrow for both, the conversation replaces the cluster view.
