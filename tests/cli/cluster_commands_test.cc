@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
+#include <fstream>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -17,6 +19,7 @@ using ::testing::AllOf;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
+using ::testing::Not;
 
 class CliCluster : public AdminSocketFixture {
  protected:
@@ -142,6 +145,34 @@ TEST_F(CliCluster, StatusNeedsNoLogin) {
   EXPECT_THAT(table[3], HasSubstr("connected, according to node 1"));
   EXPECT_EQ(table[3].find("192.0.2.7:7701"), table[1].find("peers")) << "the columns are aligned";
   EXPECT_THAT(run({"status", "--json"}).out, HasSubstr("\"nodeId\":1"));
+}
+
+TEST_F(CliCluster, StatusSuggestsTheAdminSocketIfTheProfileIsOutOfDate) {
+  CliRunner cli("127.0.0.1:" + std::to_string(server_->port()));
+  std::filesystem::create_directories(cli.config_home() / "parley");
+  std::ofstream(cli.config_home() / "parley" / "default.toml") << "token = 'of-an-ended-session'\n";
+  const std::filesystem::path settings = folder_.path() / "parleyd.toml";
+  std::ofstream(settings) << "data = " << folder_.path() << "\n";
+  cli.set_wrapper({"/usr/bin/env", "PARLEYD_CONFIG=" + settings.string()});
+  EXPECT_THAT(cli.run({"cluster", "status"}).err, Not(HasSubstr("--data"))) << "no node is installed yet";
+
+  std::filesystem::create_directory(folder_.path() / "log");
+  const auto status = cli.run({"cluster", "status"});
+  EXPECT_EQ(status.exit_code, 1);
+  EXPECT_THAT(status.err, HasSubstr("parley cluster status --data " + folder_.path().string()));
+  EXPECT_THAT(cli.run({"cluster", "status", "--json"}).err, Not(HasSubstr("--data")));
+}
+
+TEST_F(CliCluster, DoctorWaitsUntilAConnectedNodeHasAnnouncedItsAddresses) {
+  const std::string address = "127.0.0.1:" + std::to_string(server_->port());
+  api_.node.adjust_status([address, reads = 0](node::NodeStatus& status) mutable {
+    status.nodes.front().peer_address = address;
+    if (++reads > 1) {
+      status.nodes.front().client_address = address;
+      status.nodes.front().http_address = address;
+    }
+  });
+  EXPECT_THAT(run({"doctor"}).out, HasSubstr("all are reachable from this machine"));
 }
 
 TEST_F(CliCluster, ExplainsDataFolderWithoutRunningNode) {

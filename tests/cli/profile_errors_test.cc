@@ -141,6 +141,14 @@ TEST(CliProfile, FullDiskIsDetectedBeforeCallingNode) {
   }
 }
 
+TEST(CliProfile, ErrorSaysHowToChooseAnotherFolderIfHomeCannotBeCreated) {
+  ProfileFixture ann;
+  ann.cli().set_wrapper({"/usr/bin/env", "-u", "XDG_CONFIG_HOME", "HOME=/dev/null"});
+  const auto result = ann.cli().run({"login", "ann", "--password-stdin"}, kPasswordLine);
+  EXPECT_THAT(result.err, AllOf(HasSubstr("cannot create /dev/null/.config"), HasSubstr("XDG_CONFIG_HOME")));
+  EXPECT_EQ(ann.writes(), 0);
+}
+
 TEST(CliProfile, CompletedWriteIsReportedAsDoneEvenIfProfileCannotBeSaved) {
   for (const ProfileChange& change : all_profile_changes()) {
     SCOPED_TRACE(change.arguments.front());

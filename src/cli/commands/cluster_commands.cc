@@ -10,6 +10,7 @@
 #include <variant>
 
 #include "base/node_id_limit.h"
+#include "base/text/shell_quoting.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
 #include "cli/cluster/ca_rotation_flow.h"
@@ -17,6 +18,7 @@
 #include "cli/cluster/verify_report.h"
 #include "cli/commands/program.h"
 #include "cli/context/admin_socket.h"
+#include "cli/context/node_settings.h"
 #include "client/admin_client.h"
 
 namespace parley::cli {
@@ -250,6 +252,16 @@ ExitCode show_status_via_admin_socket(CliContext& context, const ClusterArgs& ar
   return ExitCode::done;
 }
 
+// The profile's session or CA certificate can be out of date, for example after a CA rotation. On a node's
+// machine, this function tells the user about the admin socket, which needs neither.
+void suggest_admin_socket(const CliContext& context) {
+  const std::string folder = find_installed_data_folder();
+  if (!folder.empty() && !context.json() && context.interrupt_signal() == 0) {
+    print_diagnostic("to query the node on this machine without a login, run parley cluster status --data " +
+                     base::quote_for_shell_if_needed(folder));
+  }
+}
+
 ExitCode show_status(CliContext& context) {
   if (!context.require_login()) {
     return ExitCode::refused;
@@ -261,7 +273,9 @@ ExitCode show_status(CliContext& context) {
     const auto response = context.client().get_status({}, context.call_options(progress));
     if (!response) {
       progress.end();
-      return context.fail(response.error());
+      const ExitCode code = context.fail(response.error());
+      suggest_admin_socket(context);
+      return code;
     }
     first = *response;
     if (!context.json()) {

@@ -181,12 +181,32 @@ void print_finding(const Finding& finding, bool as_json) {
   }
 }
 
+// Returns the local node's status. In a new cluster, the members need a moment to announce their addresses,
+// and a node cannot be probed until it has. So while a connected member lacks an address, this function reads
+// the status again, for up to two seconds. An announcement is a write, so it does not wait if writes are
+// impossible.
+base::Result<v1::GetStatusResponse> read_status_with_addresses(client::AdminClient& node,
+                                                               std::chrono::milliseconds timeout) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+  const auto is_unannounced = [](const v1::Node& member) {
+    return member.healthy() && member.client_addr().empty();
+  };
+  while (true) {
+    auto status = node.status({.timeout = timeout, .stop = {}});
+    if (!status || !status->writable() || std::ranges::none_of(status->nodes(), is_unannounced) ||
+        std::chrono::steady_clock::now() >= deadline) {
+      return status;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+}
+
 ExitCode run_doctor(CliContext& context, const std::string& data) {
   auto admin = connect_to_local_node(context, data);
   if (!admin) {
     return admin.error();
   }
-  const auto status = admin->status({.timeout = context.timeout(), .stop = {}});
+  const auto status = read_status_with_addresses(*admin, context.timeout());
   if (!status) {
     return context.fail(status.error());
   }

@@ -148,7 +148,8 @@ std::expected<void, std::string> ProfileStore::prepare() const {
   std::error_code error;
   std::filesystem::create_directories(folder_.parent_path(), error);
   if (error) {
-    return std::unexpected("cannot create " + folder_.parent_path().string() + ": " + error.message());
+    return std::unexpected("cannot create " + folder_.parent_path().string() + ": " + error.message() +
+                           "; set XDG_CONFIG_HOME to a folder in which you may save the profile");
   }
   if (::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
     return errno_error("create", folder_);
