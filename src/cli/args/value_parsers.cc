@@ -97,6 +97,18 @@ ValueParser position_into(std::optional<std::uint64_t>& into) {
   return args::whole_number(0, UINT64_MAX, [&into](std::uint64_t position) { into = position; });
 }
 
+ValueParser hours_into(std::optional<std::uint32_t>& into, std::uint32_t min, std::uint32_t max) {
+  return [&into, min, max](const std::string& value) -> ParseStatus {
+    const auto store = [&into](std::uint64_t hours) { into = static_cast<std::uint32_t>(hours); };
+    if (args::whole_number(min, max, store)(min == 0 && value == "off" ? "0" : value)) {
+      return {};
+    }
+    return std::unexpected(fmt::format("expected a whole number of hours from {} to {}{}, but got \"{}\"",
+                                       std::max(min, 1U), max, min == 0 ? ", or off for no limit" : "",
+                                       value));
+  };
+}
+
 ValueParser ids_into(std::vector<std::uint64_t>& into) {
   return [&into](const std::string& value) -> ParseStatus {
     // Accept ids pasted from the text output ([7]) or from JSON ("7"). One argument may hold several ids if

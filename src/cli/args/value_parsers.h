@@ -38,6 +38,9 @@ enum class LinkKind : bool { invitation, reset };
 [[nodiscard]] ValueParser id_into(std::uint64_t& into);
 // Accepts a position in the log, which is a whole number from 0.
 [[nodiscard]] ValueParser position_into(std::optional<std::uint64_t>& into);
+// Accepts a number of hours from `min` to `max`. If `min` is 0, also accepts "off" for 0.
+[[nodiscard]] ValueParser hours_into(std::optional<std::uint32_t>& into, std::uint32_t min,
+                                     std::uint32_t max);
 // Accepts ids in the forms in which the program prints them: 12, [12], "12, 15" and a message's link.
 [[nodiscard]] ValueParser ids_into(std::vector<std::uint64_t>& into);
 // Accepts a comma-separated list of HOST:PORT addresses.

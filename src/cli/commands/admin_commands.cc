@@ -588,6 +588,7 @@ void add_admin_commands(Command& program) {
   add_account_admin_commands(admin, args);
   add_erasure_commands(admin, args->data);
   add_admin_login_commands(admin, args->data);
+  add_admin_sso_commands(admin, args->data);
   add_limits_command(admin, args);
   add_account_file_commands(admin, args);
   add_bot_commands(admin, args->data);

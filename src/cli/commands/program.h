@@ -43,6 +43,7 @@ void add_bot_commands(Command& admin, const std::string& data);
 void add_hook_commands(Command& admin, const std::string& data);
 void add_admin_push_command(Command& admin, const std::string& data);
 void add_admin_login_commands(Command& admin, const std::string& data);
+void add_admin_sso_commands(Command& admin, const std::string& data);
 void add_rate_limits_command(Command& admin, const std::string& data);
 // Each of these functions adds subcommands to `parley cluster`.
 void add_doctor_command(Command& cluster);
