@@ -37,23 +37,60 @@ add_custom_command(
 
 parley_library(parley_gateway
   SOURCES
-    admin_socket.cc core_on_event_loop.cc gateway.cc router.cc
-    http/client_address.cc http/exchange.cc http/gzip.cc http/http1_parser.cc http/http_message.cc
-    http/idle_stream_reset_filter.cc http/origin_policy.cc http/request_errors.cc http/stream_feed.cc
+    admin_socket.cc
+    core_on_event_loop.cc
+    gateway.cc
+    router.cc
+    http/client_address.cc
+    http/exchange.cc
+    http/gzip.cc
+    http/http1_parser.cc
+    http/http_message.cc
+    http/idle_stream_reset_filter.cc
+    http/origin_policy.cc
+    http/request_errors.cc
+    http/stream_feed.cc
     legacy_grpc_peer/grpc_peer_wire.cc
-    monitoring/grpc_health.cc monitoring/metrics.cc
-    net/event_loop.cc net/listening_sockets.cc net/socket.cc net/worker_pool.cc
-    peer/inbound_peer_connection.cc peer/outbound_peer_connection.cc peer/peer_link.cc peer/peer_links.cc
-    peer/peer_port.cc peer/peer_transport.cc
+    monitoring/grpc_health.cc
+    monitoring/metrics.cc
+    net/event_loop.cc
+    net/listening_sockets.cc
+    net/socket.cc
+    net/worker_pool.cc
+    peer/inbound_peer_connection.cc
+    peer/outbound_peer_connection.cc
+    peer/peer_link.cc
+    peer/peer_links.cc
+    peer/peer_port.cc
+    peer/peer_transport.cc
     peer_wire/frame_wire.cc
-    rpc/connect_protocol.cc rpc/dialect.cc rpc/event_encoder.cc rpc/grpc_protocol.cc rpc/grpc_reflection.cc
-    rpc/message_codec.cc rpc/request_decoder.cc rpc/rpc_method.cc rpc/unary_call.cc
-    server/client_connection.cc server/http1_connection.cc server/http2_connection.cc server/http2_stream.cc
-    server/https_redirect.cc server/join_token_handler.cc server/join_token_redeemer.cc server/listener.cc
-    server/redirect_port.cc server/tls_acceptor.cc
-    web/download_headers.cc web/file_downloads.cc web/hook_responses.cc web/incoming_hooks.cc web/web_app_server.cc
+    rpc/connect_protocol.cc
+    rpc/dialect.cc
+    rpc/event_encoder.cc
+    rpc/grpc_protocol.cc
+    rpc/grpc_reflection.cc
+    rpc/message_codec.cc
+    rpc/request_decoder.cc
+    rpc/rpc_method.cc
+    rpc/unary_call.cc
+    server/client_connection.cc
+    server/http1_connection.cc
+    server/http2_connection.cc
+    server/http2_stream.cc
+    server/https_redirect.cc
+    server/join_token_handler.cc
+    server/join_token_redeemer.cc
+    server/listener.cc
+    server/redirect_port.cc
+    server/tls_acceptor.cc
+    web/download_headers.cc
+    web/file_downloads.cc
+    web/hook_responses.cc
+    web/incoming_hooks.cc
+    web/web_app_server.cc
     ${CMAKE_CURRENT_BINARY_DIR}/web_app/embedded_web_app.cc
-  DEPENDS parley_service parley_node parley_tls parley_proto Boost::headers PkgConfig::nghttp2 prometheus-cpp::core PkgConfig::sodium
+  DEPENDS parley_service parley_node parley_tls parley_proto Boost::headers PkgConfig::nghttp2 prometheus-cpp::core
+    PkgConfig::sodium
     spdlog::spdlog fmt::fmt ZLIB::ZLIB)
 # The generated source changes with every change to the web app, so it is kept out of the unity build. The
 # compiler cache sees only the names of the embedded files, not their contents. That is safe, because the

@@ -1,6 +1,11 @@
 parley_library(parley_health
   SOURCES
-    certificate_diagnosis.cc delivery_diagnosis.cc diagnosis.cc node_report.cc restart_check.cc task_diagnosis.cc
+    certificate_diagnosis.cc
+    delivery_diagnosis.cc
+    diagnosis.cc
+    node_report.cc
+    restart_check.cc
+    task_diagnosis.cc
   DEPENDS parley_base fmt::fmt)
 
 # A library of its own, so that the pure checks need neither TLS nor protobuf.

@@ -20,12 +20,26 @@ std::vector<parley::lab::ExampleFile> parley::lab::example_files() { return {
 
 parley_library(parley_lab_simulation
   SOURCES
-    simulation/event_queue.cc simulation/links.cc simulation/recorder.cc simulation/simulated_network.cc
-    simulation/simulated_server.cc simulation/simulated_users.cc simulation/simulator.cc
-    checkers/checkers.cc checkers/promises.cc
-    experiment/availability_and_cost.cc experiment/comparison.cc experiment/comparison_report.cc
+    checkers/checkers.cc
+    checkers/promises.cc
+    experiment/availability_and_cost.cc
+    experiment/comparison.cc
+    experiment/comparison_report.cc
     experiment/message_texts.cc
-    experiment/parallel_runs.cc experiment/run.cc experiment/schedule_generator.cc
-    search/counterexample_search.cc search/minimization.cc search/schedule_enumeration.cc
-    trace/examples.cc trace/trace_file.cc ${CMAKE_CURRENT_BINARY_DIR}/example_files.cc
+    experiment/parallel_runs.cc
+    experiment/run.cc
+    experiment/schedule_generator.cc
+    search/counterexample_search.cc
+    search/minimization.cc
+    search/schedule_enumeration.cc
+    simulation/event_queue.cc
+    simulation/links.cc
+    simulation/recorder.cc
+    simulation/simulated_network.cc
+    simulation/simulated_server.cc
+    simulation/simulated_users.cc
+    simulation/simulator.cc
+    trace/examples.cc
+    trace/trace_file.cc
+    ${CMAKE_CURRENT_BINARY_DIR}/example_files.cc
   DEPENDS parley_lab_protocols parley_base parley_raft SQLiteCpp SQLite::SQLite3 fmt::fmt nlohmann_json::nlohmann_json)

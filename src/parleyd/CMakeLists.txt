@@ -1,8 +1,23 @@
 parley_library(parley_parleyd
   SOURCES
-    certificates.cc command_line.cc config_check.cc config_file.cc data_folder.cc folder_owner.cc logging.cc
-    member_probe.cc membership_recorder.cc missing_data_check.cc operations_options.cc options.cc
-    recover_and_restore.cc reset.cc set_aside.cc setting_values.cc signals_and_restart.cc stderr_log_writer.cc
+    certificates.cc
+    command_line.cc
+    config_check.cc
+    config_file.cc
+    data_folder.cc
+    folder_owner.cc
+    logging.cc
+    member_probe.cc
+    membership_recorder.cc
+    missing_data_check.cc
+    operations_options.cc
+    options.cc
+    recover_and_restore.cc
+    reset.cc
+    set_aside.cc
+    setting_values.cc
+    signals_and_restart.cc
+    stderr_log_writer.cc
     systemd.cc
   DEPENDS
     parley_backup_repository parley_operations_backups parley_operations_public_certificate parley_outbound

@@ -25,12 +25,30 @@ endif()
 
 parley_library(parley_raft
   SOURCES
-    codec.cc config.cc durability.cc log.cc membership.cc progress.cc quorum.cc read_index.cc
-    diagnostics/describe.cc diagnostics/invariants.cc
-    internal/core.cc internal/core_state.cc internal/core_state_hash.cc internal/election_and_pre_vote.cc
-    internal/follower.cc internal/leader.cc internal/leader_sending.cc internal/leadership_transfer.cc
+    codec.cc
+    config.cc
+    durability.cc
+    log.cc
+    membership.cc
+    progress.cc
+    quorum.cc
+    read_index.cc
+    diagnostics/describe.cc
+    diagnostics/invariants.cc
+    internal/core.cc
+    internal/core_state.cc
+    internal/core_state_hash.cc
+    internal/election_and_pre_vote.cc
+    internal/follower.cc
+    internal/leader.cc
+    internal/leader_sending.cc
+    internal/leadership_transfer.cc
     internal/linearizable_reads.cc
-    policy/committed_positions.cc policy/disk_latency_comparison.cc policy/durable_positions.cc
-    policy/leader_eligibility.cc policy/membership_policy.cc policy/ranked_campaign.cc
+    policy/committed_positions.cc
+    policy/disk_latency_comparison.cc
+    policy/durable_positions.cc
+    policy/leader_eligibility.cc
+    policy/membership_policy.cc
+    policy/ranked_campaign.cc
     policy/step_down_procedure.cc
   DEPENDS parley_base fmt::fmt)

@@ -7,16 +7,32 @@ parley_library(parley_sim_scheduler SOURCES environment/scheduler.cc DEPENDS par
 parley_library(parley_simulator
   SOURCES
     command_line.cc
-    checkers/consensus_checker.cc checkers/history_checker.cc checkers/log_checker.cc
+    checkers/consensus_checker.cc
+    checkers/history_checker.cc
+    checkers/log_checker.cc
     checkers/state_hash_reader.cc
-    cluster/activity_client.cc cluster/file_checker.cc cluster/integration_client.cc cluster/sequential_client.cc
-    cluster/simulated_clients.cc cluster/simulated_cluster.cc cluster/simulated_operator.cc cluster/uploader.cc
-    environment/simulated_network.cc environment/sqlite_disk.cc
-    faults/nemesis.cc faults/old_copy_restorer.cc
-    node/blob_runner.cc node/process_run.cc node/simulated_node.cc
-    scenarios/failover.cc scenarios/planned_maintenance.cc scenarios/random_fault_run.cc
-    scenarios/seed_runner.cc scenarios/snapshot_crash.cc
-  DEPENDS parley_args parley_node parley_sim_disk parley_sim_scheduler SQLiteCpp SQLite::SQLite3 fmt::fmt spdlog::spdlog)
+    cluster/activity_client.cc
+    cluster/file_checker.cc
+    cluster/integration_client.cc
+    cluster/sequential_client.cc
+    cluster/simulated_clients.cc
+    cluster/simulated_cluster.cc
+    cluster/simulated_operator.cc
+    cluster/uploader.cc
+    environment/simulated_network.cc
+    environment/sqlite_disk.cc
+    faults/nemesis.cc
+    faults/old_copy_restorer.cc
+    node/blob_runner.cc
+    node/process_run.cc
+    node/simulated_node.cc
+    scenarios/failover.cc
+    scenarios/planned_maintenance.cc
+    scenarios/random_fault_run.cc
+    scenarios/seed_runner.cc
+    scenarios/snapshot_crash.cc
+  DEPENDS parley_args parley_node parley_sim_disk parley_sim_scheduler SQLiteCpp SQLite::SQLite3 fmt::fmt
+    spdlog::spdlog)
 
 # A seed spends most of its time in SQLite and in the allocator, so the simulator links static builds of both. Debian's
 # static SQLite has the same version and options as the shared one. It is faster, because the shared library's internal

@@ -1,8 +1,15 @@
 parley_library(parley_operations_integrations
   SOURCES
-    integrations/attempt_runner.cc integrations/outgoing_hook_request.cc integrations/delivery_history.cc
-    integrations/delivery_monitor.cc integrations/delivery_task.cc integrations/key_store.cc integrations/keys.cc
-    integrations/node_chat_access.cc integrations/push_content.cc integrations/restore_copy_of_keys.cc
+    integrations/attempt_runner.cc
+    integrations/delivery_history.cc
+    integrations/delivery_monitor.cc
+    integrations/delivery_task.cc
+    integrations/key_store.cc
+    integrations/keys.cc
+    integrations/node_chat_access.cc
+    integrations/outgoing_hook_request.cc
+    integrations/push_content.cc
+    integrations/restore_copy_of_keys.cc
     integrations/test_push_sender.cc
   DEPENDS
     parley_delivery parley_health parley_operations_cluster parley_operations_secrets parley_outbound parley_proto
