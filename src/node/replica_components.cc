@@ -156,7 +156,7 @@ NodeStatus ReplicaComponents::status() const {
 }
 
 void ReplicaComponents::publish_typing(const TypingNotice& notice) {
-  for (const base::NodeId peer : formats_.peers_supporting(chat::StateFormat::fifth)) {
+  for (const base::NodeId peer : formats_.peers_supporting(chat::StateFormat::v5_activity)) {
     [[maybe_unused]] const bool sent = transport_.send(peer, notice);
   }
   transport_.flush();

@@ -14,7 +14,7 @@ base::Result<void> ReplicaDirectChannel::send(base::NodeId to, DirectMessage mes
   if (!member) {
     return refusal(base::Code::not_found, "NOT_MEMBER", "is not a member of this cluster");
   }
-  const std::optional<bool> is_supported = formats_.supports(to, chat::StateFormat::sixth);
+  const std::optional<bool> is_supported = formats_.supports(to, chat::StateFormat::v6_cluster_records);
   if (!has_link_to(*member) || !is_supported.has_value()) {
     return refusal(base::Code::unavailable, "NOT_REACHED", "cannot be reached");
   }

@@ -19,7 +19,7 @@ void ReplicaWatchPorts::publish_presence(std::vector<chat::AccountId>&& accounts
   if (accounts.empty()) {
     return;
   }
-  for (const base::NodeId peer : parts_.formats.peers_supporting(chat::StateFormat::teams)) {
+  for (const base::NodeId peer : parts_.formats.peers_supporting(chat::StateFormat::v2_rooms)) {
     [[maybe_unused]] const bool sent = parts_.transport.send(peer, Presence{accounts});
   }
   parts_.transport.flush();

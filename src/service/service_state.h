@@ -60,7 +60,7 @@ struct Service::State {
   const std::shared_ptr<ResponseBudget> response_budget =
       std::make_shared<ResponseBudget>(options.max_response_bytes_in_flight);
   // The newest state format that any read snapshot has shown.
-  std::atomic<chat::StateFormat> format = chat::StateFormat::first;
+  std::atomic<chat::StateFormat> format = chat::StateFormat::v1;
   std::atomic<bool> stopping{false};
 
   std::mutex streams_mutex;

@@ -64,14 +64,14 @@ class AccessControl : public ::testing::Test {
 };
 
 TEST_F(AccessControl, FirstCommandThatNeedsANewFormatRaisesItAndACrashRollsItBack) {
-  EXPECT_EQ(harness_.read().format(), StateFormat::first);
+  EXPECT_EQ(harness_.read().format(), StateFormat::v1);
   EXPECT_EQ(harness_.read().standing(ann_.id), Standing::admin);
   EXPECT_EQ(log_in(bob_, 0), Verdict::done);
   harness_.crash_and_reopen();
-  EXPECT_EQ(harness_.read().format(), StateFormat::first);
+  EXPECT_EQ(harness_.read().format(), StateFormat::v1);
   EXPECT_EQ(harness_.machine().rehash_some(3), RehashStatus::in_progress);
   harness_.replay();
-  EXPECT_EQ(harness_.read().format(), StateFormat::teams);
+  EXPECT_EQ(harness_.read().format(), StateFormat::v2_rooms);
   EXPECT_EQ(harness_.read().standing(ann_.id), Standing::admin);
   EXPECT_EQ(harness_.read().standing(bob_.id), Standing::member);
 }

@@ -299,7 +299,7 @@ TEST_F(ActivityLimits, DeletingAnAccountDeletesItsPersonalRows) {
 
 class UpgradeToFormat5 : public testing::TeamFixture {
  protected:
-  UpgradeToFormat5() : TeamFixture({.max_rows_per_command = 6}, StateFormat::fourth) {}
+  UpgradeToFormat5() : TeamFixture({.max_rows_per_command = 6}, StateFormat::v4_rule_changes) {}
 };
 
 TEST_F(UpgradeToFormat5, UnreadMentionsBecomeItems) {
@@ -313,7 +313,7 @@ TEST_F(UpgradeToFormat5, UnreadMentionsBecomeItems) {
   }
   EXPECT_EQ(view(bob_).mention_count, 3U) << "format 4 counts retracted mentions, and no replies";
   EXPECT_FALSE(harness_.machine().has_sweep_work());
-  harness_.apply(RaiseFormat{StateFormat::fifth});
+  harness_.apply(RaiseFormat{StateFormat::v5_activity});
   EXPECT_GT(harness_.sweep_all(), 1U);
   EXPECT_EQ(items(bob_), (Items{{ActivityKind::mention, named, kUnread}}));
   EXPECT_EQ(items(cat_), (Items{{ActivityKind::all, all, kUnread}}));
@@ -327,7 +327,7 @@ TEST_F(UpgradeToFormat5, ReactionsThatDifferOnlyInTheVariationSelectorBecomeOne)
   expect_done<ChangeMessage>(bob_, id, MessageChange::react, with_selector);
   expect_done<ChangeMessage>(bob_, id, MessageChange::react, without_selector);
   EXPECT_EQ(details(ann_, id).reactions.size(), 2U);
-  harness_.apply(RaiseFormat{StateFormat::fifth});
+  harness_.apply(RaiseFormat{StateFormat::v5_activity});
   expect_done<ChangeMessage>(cat_, id, MessageChange::react, without_selector);
   EXPECT_EQ(last_event<MessageChanged>().emoji, with_selector);
   EXPECT_THAT(details(ann_, id).reactions,

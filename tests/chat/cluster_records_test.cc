@@ -34,7 +34,7 @@ TEST_F(ClusterRecords, AnOlderStateHasNoRecordsUntilTheFirstWriteRaisesItsFormat
   EXPECT_THAT(names_with_prefix(""), ::testing::IsEmpty());
   const std::string binary("\0\xff value", 8);
   const Position version = write("a", binary).position;
-  EXPECT_EQ(harness_.machine().format(), StateFormat::sixth);
+  EXPECT_EQ(harness_.machine().format(), StateFormat::v6_cluster_records);
   EXPECT_EQ(read("a"), (ClusterRecord{"a", binary, version}));
 }
 
@@ -95,7 +95,7 @@ TEST_F(ClusterRecords, OnlyReassignmentMarksAStateAsARehearsal) {
   const Position restored_at(1ULL << 32U);
   harness_.create_account("ada");
   EXPECT_EQ(read(mark), std::nullopt);
-  ASSERT_EQ(harness_.machine().format(), StateFormat::first) << "like a backup from before records existed";
+  ASSERT_EQ(harness_.machine().format(), StateFormat::v1) << "like a backup from before records existed";
   ASSERT_TRUE(harness_.machine().reassign_to_cluster({{9}}, restored_at));
   EXPECT_EQ(read(mark), (ClusterRecord{mark, "1", restored_at}));
 }

@@ -110,15 +110,15 @@ TEST(CommandSchema, EveryCommandMatchesItsProtoMessage) {
 
 // Nodes announce a state format by the number of its newest command, so older releases rely on these numbers.
 TEST(CommandSchema, ReleasedFormatsKeepTheirNewestCommand) {
-  EXPECT_EQ(newest_command_of(StateFormat::first), 13U);
-  EXPECT_EQ(newest_command_of(StateFormat::teams), 27U);
-  EXPECT_EQ(newest_command_of(StateFormat::files), 32U);
-  EXPECT_EQ(newest_command_of(StateFormat::fourth), 34U);
-  EXPECT_EQ(newest_command_of(StateFormat::fifth), 44U);
-  EXPECT_EQ(newest_command_of(StateFormat::sixth), 45U);
-  EXPECT_EQ(newest_command_of(StateFormat::seventh), 59U);
-  EXPECT_EQ(newest_command_of(StateFormat::eighth), 68U);
-  EXPECT_EQ(newest_command_of(StateFormat::ninth), 81U);
+  EXPECT_EQ(newest_command_of(StateFormat::v1), 13U);
+  EXPECT_EQ(newest_command_of(StateFormat::v2_rooms), 27U);
+  EXPECT_EQ(newest_command_of(StateFormat::v3_files), 32U);
+  EXPECT_EQ(newest_command_of(StateFormat::v4_rule_changes), 34U);
+  EXPECT_EQ(newest_command_of(StateFormat::v5_activity), 44U);
+  EXPECT_EQ(newest_command_of(StateFormat::v6_cluster_records), 45U);
+  EXPECT_EQ(newest_command_of(StateFormat::v7_integrations), 59U);
+  EXPECT_EQ(newest_command_of(StateFormat::v8_imports), 68U);
+  EXPECT_EQ(newest_command_of(StateFormat::v9_logins_and_erasure), 81U);
 }
 
 }  // namespace

@@ -139,7 +139,7 @@ TEST_F(FileDeletion, AnUploadWithoutProgressExpiresSoon) {
 }
 
 TEST_F(FileDeletion, TypedTextStaysEvenIfItLooksLikeTheListOfNames) {
-  harness_.apply(RaiseFormat{StateFormat::fifth});
+  harness_.apply(RaiseFormat{StateFormat::v5_activity});
   const std::vector files = {upload(ann_, "a"), upload(ann_, "b")};
   const MessageId generated = send(ann_, files);
   const MessageId caption = send(ann_, files, "a, b");

@@ -16,7 +16,7 @@ class FormatSixActivity : public testing::TeamFixture {
  protected:
   FormatSixActivity() : TeamFixture({.max_rows_per_command = 6, .max_members_notified_at_once = 3}) {}
 
-  void raise_format() { harness_.apply(RaiseFormat{StateFormat::sixth}); }
+  void raise_format() { harness_.apply(RaiseFormat{StateFormat::v6_cluster_records}); }
   // Returns the `late_activity` events for `user`. Such an event reports that a Sweep has changed the user's
   // activity items, for example for a deferred change.
   static std::vector<Event> late_events(const std::vector<SharedEvent>& events, const User& user) {

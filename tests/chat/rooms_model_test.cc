@@ -40,7 +40,7 @@ class RoomModelCheck {
     }
     if (!has_format_4_ && pick(100) == 0) {
       has_format_4_ = true;
-      harness_.apply(RaiseFormat{StateFormat::fourth});
+      harness_.apply(RaiseFormat{StateFormat::v4_rule_changes});
       harness_.sweep_all();
     }
     if (pick(100) == 0) {

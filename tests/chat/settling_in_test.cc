@@ -120,7 +120,7 @@ TEST_F(SettlingIn, AnEmptyChatThatNeedsAnInvitationAdmitsOnlyWithTheOperatorsLin
 
 TEST(NewChat, ThatNeedsAnInvitationAdmitsOnlyWithTheOperatorsLink) {
   testing::ChatHarness harness;
-  const Origin from{.format = StateFormat::fifth};
+  const Origin from{.format = StateFormat::v5_activity};
   harness.apply(SetRegistration{harness.new_request_key(), {}, from, Registration::by_invitation});
   const auto sign_up = [&](const std::optional<Origin>& origin, std::optional<LinkHash> link) {
     return harness.apply(

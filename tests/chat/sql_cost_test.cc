@@ -106,7 +106,7 @@ TEST(SqlCost, BotsHooksAndSubscriptionsAddNothingToAPersonsSend) {
     StatementTracer tracer;
     ChatHarness harness;
     const User ada = harness.create_account("ada");
-    harness.apply(RaiseFormat{StateFormat::sixth});
+    harness.apply(RaiseFormat{StateFormat::v6_cluster_records});
     const RoomId room(harness.apply_as<CreateRoom>(ada, NormalizedName{"a", "a"}).position.value());
     if (has_integrations) {
       testing::DeliverySetup setup(harness, ada);
@@ -328,7 +328,7 @@ void exercise_files(ChatHarness& harness, const User& admin, const User& other) 
 }
 
 void exercise_format_4(ChatHarness& harness, const User& admin, const User& member, const User& other) {
-  harness.apply(RaiseFormat{StateFormat::fourth});
+  harness.apply(RaiseFormat{StateFormat::v4_rule_changes});
   const RoomId room(harness.apply_as<CreateRoom>(member, NormalizedName{"d", "d"}).position.value());
   harness.apply_as<ChangeMembers>(member, room, MemberChange::add, std::vector{other.id});
   const FileId file(harness.apply_as<CreateFile>(member, FileMetadata{"a"}).position.value());
@@ -357,7 +357,7 @@ void exercise_activity(ChatHarness& harness, const User& owner, const User& othe
   harness.apply_as<JoinOrLeave>(other, room, true);
   const std::string mention = "@" + other.name;
   const MessageId thread = harness.send_to_room(owner, room, mention).message.id;
-  harness.apply(RaiseFormat{StateFormat::fifth});
+  harness.apply(RaiseFormat{StateFormat::v5_activity});
   harness.sweep_all();
   const MessageId reply = reply_in_thread(harness, owner, room, thread, mention);
   harness.apply_as<SaveMessage>(other, reply);
@@ -663,7 +663,7 @@ Cost measure_attention_costs(std::size_t noise) {
   const User ada = harness.create_account("ada");
   const User bob = harness.create_account("bob");
   const User eve = harness.create_account("eve");
-  harness.apply(RaiseFormat{StateFormat::fifth});
+  harness.apply(RaiseFormat{StateFormat::v5_activity});
   RoomId room;
   for (const char* name : {"a", "b", "c"}) {
     room = RoomId(harness.apply_as<CreateRoom>(bob, NormalizedName{name, name}).position.value());

@@ -117,7 +117,7 @@ TEST(StateHash, MatchesTheValueOfEarlierReleasesInFormat4) {
   const auto ann = harness.create_account("ann");
   const auto bob = harness.create_account("bob");
   const auto cat = harness.create_account("cat");
-  harness.apply(RaiseFormat{StateFormat::fourth});
+  harness.apply(RaiseFormat{StateFormat::v4_rule_changes});
   const RoomId room(harness.apply_as<CreateRoom>(bob, NormalizedName{"a", "a"}).position.value());
   harness.apply_as<ChangeMembers>(bob, room, MemberChange::add, std::vector{ann.id, cat.id});
   harness.apply_as<UpdateRoom>(bob, room, NormalizedName{"b", "b"});
@@ -182,7 +182,7 @@ TEST(StateHash, CoversTheTablesOfFormat7) {
        }) {
     SCOPED_TRACE(sql);
     ChatHarness harness;
-    harness.apply(RaiseFormat{StateFormat::seventh});
+    harness.apply(RaiseFormat{StateFormat::v7_integrations});
     ASSERT_TRUE(harness.machine().commit());
     ASSERT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::agrees);
     run_sql(harness.path(), sql);

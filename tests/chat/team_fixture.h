@@ -25,7 +25,8 @@ class TeamFixture : public ::testing::Test {
   using Ids = std::vector<MessageId>;
   using Accounts = std::vector<AccountId>;
 
-  explicit TeamFixture(FormatLimits limits = {}, StateFormat format = StateFormat::fifth) : harness_(limits) {
+  explicit TeamFixture(FormatLimits limits = {}, StateFormat format = StateFormat::v5_activity)
+      : harness_(limits) {
     harness_.apply(RaiseFormat{format});
     room_ = create_room(ann_, "general");
     harness_.apply_as<ChangeMembers>(ann_, room_, MemberChange::add, Accounts{bob_.id, cat_.id, dan_.id});

@@ -327,11 +327,11 @@ std::vector<Command> sample_commands() {
       SetPicture{key, principal, RoomId(4), FileId(6)},
       SetFileLimits{key, {}, from, 0, {}, 7},
       SendMessage{key, principal, "bob", {}, "", {}, {}, {FileId(7), FileId(6)}},
-      LogOut{key, principal, Origin{.format = StateFormat::files}},
-      RaiseFormat{StateFormat::fourth},
+      LogOut{key, principal, Origin{.format = StateFormat::v3_files}},
+      RaiseFormat{StateFormat::v4_rule_changes},
       DeleteAccountFiles{key, principal, from, {"bob", AccountId(9)}, FileId(6), false},
       DeleteAccountFiles{key, {}, from, {"bob"}, {}, true},
-      LogOut{key, principal, Origin{.format = StateFormat::fourth}},
+      LogOut{key, principal, Origin{.format = StateFormat::v4_rule_changes}},
   };
   std::ranges::move(samples_of_format_5(key, principal, from), std::back_inserter(samples));
   samples.emplace_back(WriteRecord{key, "name", "value", Position(3)});
@@ -354,20 +354,20 @@ TEST(Codec, RoundTripsEveryCommand) {
 // existing logs.
 TEST(Codec, EncodingsAndDigestsNeverChange) {
   // The concatenated encodings and digests of the sample commands, for each state format. Formats 1 and 2
-  // share the key StateFormat::teams.
+  // share the key StateFormat::v2_rooms.
   std::map<StateFormat, std::string> bytes;
   for (const Command& command : sample_commands()) {
-    bytes[std::max(required_format(command), StateFormat::teams)] +=
+    bytes[std::max(required_format(command), StateFormat::v2_rooms)] +=
         encode(command) + std::to_string(content_digest(command));
   }
-  EXPECT_EQ(base::crc32c(bytes[StateFormat::teams]), 1418005679U);
-  EXPECT_EQ(base::crc32c(bytes[StateFormat::files]), 3906621885U);
-  EXPECT_EQ(base::crc32c(bytes[StateFormat::fourth]), 2805011704U);
-  EXPECT_EQ(base::crc32c(bytes[StateFormat::fifth]), 4285764627U);
-  EXPECT_EQ(base::crc32c(bytes[StateFormat::sixth]), 1690178315U);
-  EXPECT_EQ(base::crc32c(bytes[StateFormat::seventh]), 3416976210U);
-  EXPECT_EQ(base::crc32c(bytes[StateFormat::eighth]), 1996667646U);
-  EXPECT_EQ(base::crc32c(bytes[StateFormat::ninth]), 1661906870U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::v2_rooms]), 1418005679U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::v3_files]), 3906621885U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::v4_rule_changes]), 2805011704U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::v5_activity]), 4285764627U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::v6_cluster_records]), 1690178315U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::v7_integrations]), 3416976210U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::v8_imports]), 1996667646U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::v9_logins_and_erasure]), 1661906870U);
 }
 
 TEST(Codec, RejectsUnknownFieldsAndInvalidBytes) {

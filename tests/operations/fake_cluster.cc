@@ -58,7 +58,7 @@ class FakeCluster::Node final : public ClusterAccess {
                               .healthy = other->is_alive,
                               .incarnation = base::Incarnation(id.value())});
       if (other->is_older_release) {
-        status.newest_common_command = chat::newest_command_of(chat::StateFormat::fourth);
+        status.newest_common_command = chat::newest_command_of(chat::StateFormat::v4_rule_changes);
       }
     }
     status.newest_common_command_of_seen = status.newest_common_command;

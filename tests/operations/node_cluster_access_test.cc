@@ -29,11 +29,11 @@ std::string failure_reason(const base::Result<T>& result) {
 class RealClusterAccess : public ::testing::Test {
  protected:
   // Starts three nodes. Each answers the topic "echo" with the sender's id and the request. The node with the
-  // id `older_node`, if any, supports no state format newer than the fifth.
+  // id `older_node`, if any, supports no state format newer than format 5.
   void start(std::uint32_t older_node = 0) {
     cluster_.emplace(3, [older_node](node::ReplicaOptions& options) {
       if (options.id.value() == older_node) {
-        options.newest_command = chat::newest_command_of(chat::StateFormat::fifth);
+        options.newest_command = chat::newest_command_of(chat::StateFormat::v5_activity);
       }
     });
     cluster_->start_all();

@@ -289,7 +289,7 @@ TEST_F(ActivityApi, ARetryAfterALostReplyGetsTheFirstResult) {
 
 class UnfinishedUpgrade : public RoomFixture {
  protected:
-  UnfinishedUpgrade() : RoomFixture(chat::StateFormat::fourth) {}
+  UnfinishedUpgrade() : RoomFixture(chat::StateFormat::v4_rule_changes) {}
 };
 
 TEST_F(UnfinishedUpgrade, NewWritesAreRefusedUntilTheLastNodeSupportsThem) {
@@ -301,7 +301,7 @@ TEST_F(UnfinishedUpgrade, NewWritesAreRefusedUntilTheLastNodeSupportsThem) {
     EXPECT_EQ(refusal(ann_, method, request).reason, "UPGRADE_UNFINISHED") << method;
   }
   EXPECT_EQ(api_.node.writes(), writes);
-  support_format(chat::StateFormat::fifth);
+  support_format(chat::StateFormat::v5_activity);
   for (const auto& [method, request] : requests) {
     EXPECT_TRUE(attempt(ann_, method, request)) << method;
   }
@@ -330,7 +330,7 @@ TEST_F(UnfinishedUpgrade, MentionsUseTheOldCommandAndARetryMayFollowTheUpgrade) 
   call<v1::EditMessageResponse>(ann_, fmt::format("message_id: {} body: 'hello'", id));
   EXPECT_THAT(details_of(id).mentioned_ids(), ElementsAre(bob_.id)) << "the old edit keeps the mentions";
   EXPECT_EQ(refusal(bob_, "ListActivity").reason, "UPGRADE_UNFINISHED") << "the state format is unchanged";
-  support_format(chat::StateFormat::fifth);
+  support_format(chat::StateFormat::v5_activity);
   EXPECT_EQ(post(ann_, "hello @bob", id_field), id);
 }
 

@@ -171,7 +171,7 @@ TEST_F(Bots, ARateLimitRefusesAWriteUntilItsRetryIsAllowed) {
 
 class BotsDuringAnUpgrade : public RoomFixture {
  public:
-  BotsDuringAnUpgrade() : RoomFixture(chat::StateFormat::sixth) {}
+  BotsDuringAnUpgrade() : RoomFixture(chat::StateFormat::v6_cluster_records) {}
 };
 
 TEST_F(BotsDuringAnUpgrade, WritesWaitForAllNodesAndListsAreEmpty) {
@@ -191,7 +191,7 @@ TEST_F(BotsDuringAnUpgrade, WritesWaitForAllNodesAndListsAreEmpty) {
   EXPECT_EQ(call<v1::ListPushDevicesResponse>(ann_).devices_size(), 0);
   EXPECT_EQ(call<v1::GetIntegrationSettingsResponse>(ann_).bots().per_minute(), 600U);
 
-  support_format(chat::StateFormat::seventh);
+  support_format(chat::StateFormat::v7_integrations);
   call<v1::CreateBotResponse>(ann_, "name: 'ci'");
 }
 

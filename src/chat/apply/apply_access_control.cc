@@ -32,7 +32,7 @@ bool CommandExecutor::may_administer(const std::optional<Principal>& principal) 
 }
 
 Verdict CommandExecutor::check_may_lose_admin_rights(AccountId account) {
-  if (!has_format(StateFormat::fourth) || store_.access.standing(account) != Standing::admin) {
+  if (!has_format(StateFormat::v4_rule_changes) || store_.access.standing(account) != Standing::admin) {
     return Verdict::done;
   }
   if (store_.login_policy.get().emergency_admin == account) {
@@ -156,7 +156,7 @@ CommandResult CommandExecutor::apply(const SetChatName& command) {
     return refuse(Verdict::not_admin);
   }
   store_.access.set_chat_name(command.name);
-  if (has_format(StateFormat::sixth)) {
+  if (has_format(StateFormat::v6_cluster_records)) {
     append_audit_entry(AuditAction::set_chat_name, actor_of(command), AccountId());
   }
   return done(actor_of(command));

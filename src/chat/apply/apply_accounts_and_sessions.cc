@@ -205,7 +205,7 @@ void CommandExecutor::delete_account(AccountId account, AccountId actor, AuditAc
   store_.files.release_uses(holder(account), now_ms());
   set_standing(account, Standing::member);
   queue_account_tasks(account);
-  if (has_format(StateFormat::fifth)) {
+  if (has_format(StateFormat::v5_activity)) {
     store_.tasks.put({.kind = TaskKind::erase_preferences, .subject = account.value()});
   }
   end_all_sessions(account, {});

@@ -53,7 +53,7 @@ CommandResult CommandExecutor::apply(const SetDefaultRoom& command) {
     store_.tasks.put({.kind = TaskKind::fill_default_room, .subject = room->id.value(), .actor = actor});
   }
   store_.rooms.set_default(room->id, !command.remove);
-  if (has_format(StateFormat::sixth)) {
+  if (has_format(StateFormat::v6_cluster_records)) {
     append_room_audit_entry(
         command.remove ? AuditAction::removed_default_room : AuditAction::added_default_room, actor,
         room->id);

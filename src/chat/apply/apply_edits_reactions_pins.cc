@@ -64,7 +64,7 @@ CommandExecutor::ChangeResult CommandExecutor::edit_or_retract(const ChangeMessa
     return std::unexpected(Verdict::edit_window_expired);
   }
   if (retracts) {
-    if (membership && has_format(StateFormat::fifth)) {
+    if (membership && has_format(StateFormat::v5_activity)) {
       retract_mentions(message, details);
     }
     erase_details(command.message);
@@ -109,7 +109,7 @@ void CommandExecutor::edit_mentions(const Mentions& found, const MessageRow& mes
 CommandExecutor::ChangeResult CommandExecutor::change_reaction(const ChangeMessage& command,
                                                                std::string& emoji) {
   const auto key_of = [this](const std::string& text) {
-    return has_format(StateFormat::fifth) ? reaction_key(text) : text;
+    return has_format(StateFormat::v5_activity) ? reaction_key(text) : text;
   };
   const std::string key = key_of(command.text);
   const auto reactions = store_.details.reactions(command.message);
@@ -169,7 +169,7 @@ CommandExecutor::ChangeResult CommandExecutor::change_pin(const ChangeMessage& c
 Verdict CommandExecutor::check_pin_limits(AccountId account, ConversationId conversation) {
   std::vector<MessageId> pins = store_.details.pinned_in(conversation);
   const std::size_t total = pins.size();
-  if (has_format(StateFormat::fourth) && total >= base::kMaxPins) {
+  if (has_format(StateFormat::v4_rule_changes) && total >= base::kMaxPins) {
     const auto membership = store_.rooms.find_membership(conversation, account);
     std::erase_if(pins, [&](MessageId id) {
       return membership ? id <= membership->visible_after

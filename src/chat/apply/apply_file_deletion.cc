@@ -13,7 +13,7 @@ CommandResult CommandExecutor::apply(const DeleteFile& command) {
   if (!row) {
     return refuse(row.error());
   }
-  if (has_format(StateFormat::fourth)) {
+  if (has_format(StateFormat::v4_rule_changes)) {
     delete_file(*row, row->owner, &command.request);
   } else {
     store_.files.mark_deleted(*row);
@@ -76,7 +76,8 @@ void CommandExecutor::remove_file_name(MessageId id, FileId file) {
   // the deleted file's name only from such a generated body. From format 5 on, text that the author typed
   // stays unchanged, even if it looks like that list.
   const bool has_caption = store_.details.has_caption(id);
-  const bool is_typed = has_caption || (details.edited_at_unix_ms != 0 && has_format(StateFormat::fifth));
+  const bool is_typed =
+      has_caption || (details.edited_at_unix_ms != 0 && has_format(StateFormat::v5_activity));
   if (const std::string body = without_file_name(message->body, files, file);
       !is_typed && body != message->body) {
     store_.messages.set_body(id, body);

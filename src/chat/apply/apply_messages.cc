@@ -54,7 +54,7 @@ CommandResult CommandExecutor::apply(const SendMessage& command) {
   // A reply in a thread is normally hidden from the conversation itself. That does not apply if the recipient
   // has deleted the thread's first message, because the recipient could then not open the thread to see the
   // reply.
-  if (thread && !command.also_to_room && has_format(StateFormat::sixth) &&
+  if (thread && !command.also_to_room && has_format(StateFormat::v6_cluster_records) &&
       can_see(store_, recipient->id, thread->location)) {
     lane |= kLaneThreadOnly;
   }
@@ -140,7 +140,7 @@ SharedDetails CommandExecutor::insert_details(const SendMessage& command, const 
   }
   if (is_in_room) {
     addressees.thread = details.thread_id;
-    addressees.quoted = is_reply && has_format(StateFormat::fifth) ? quoted->sender : AccountId();
+    addressees.quoted = is_reply && has_format(StateFormat::v5_activity) ? quoted->sender : AccountId();
     update_addressees(store_, limits_, addressees.cleared(), addressees, position_);
   }
   if (is_reply || thread) {

@@ -155,7 +155,7 @@ Verdict CommandExecutor::check_new_members(const Room& room, std::vector<Account
   if (room.member_count + accounts.size() > base::kMaxRoomMembers) {
     return Verdict::too_many_memberships;
   }
-  const bool is_limited = !added_by.is_none() && has_format(StateFormat::fourth);
+  const bool is_limited = !added_by.is_none() && has_format(StateFormat::v4_rule_changes);
   for (const AccountId account : accounts) {
     const std::size_t rooms = store_.rooms.count_memberships_of(account);
     if (rooms >= base::kMaxRoomsPerAccount) {
@@ -187,7 +187,7 @@ void CommandExecutor::insert_members(const Room& room, const std::vector<Account
   if (!accounts.empty() && !room.is_group()) {
     store_.joins.insert_notice(room.id, position_, wall_unix_ms(), accounts);
   }
-  if (has_format(StateFormat::fourth)) {
+  if (has_format(StateFormat::v4_rule_changes)) {
     // If all earlier members are disabled or are bots, the room has no active owner, and a new member must
     // become one.
     ensure_owner(room.id);
@@ -219,7 +219,7 @@ void CommandExecutor::remove_members(RoomId room, const std::vector<AccountId>& 
   }
   // If the room gets a new owner, queue a task that records the event for that change. A position can have
   // only one stored event, and this position's event reports the removal.
-  if (const AccountId owner = ensure_owner(room); !owner.is_none() && has_format(StateFormat::fifth)) {
+  if (const AccountId owner = ensure_owner(room); !owner.is_none() && has_format(StateFormat::v5_activity)) {
     store_.tasks.put({.kind = TaskKind::announce_owner,
                       .subject = room.value(),
                       .cursor = owner.value(),
@@ -234,11 +234,11 @@ void CommandExecutor::remove_members(RoomId room, const std::vector<AccountId>& 
 }
 
 std::vector<RoomMembership> CommandExecutor::owner_candidates(RoomId room, std::size_t limit) {
-  if (has_format(StateFormat::seventh)) {
+  if (has_format(StateFormat::v7_integrations)) {
     return store_.rooms.first_active_people_by_rank(room, limit);
   }
-  return has_format(StateFormat::fourth) ? store_.rooms.first_active_by_rank(room, limit)
-                                         : store_.rooms.first_by_rank(room, limit);
+  return has_format(StateFormat::v4_rule_changes) ? store_.rooms.first_active_by_rank(room, limit)
+                                                  : store_.rooms.first_by_rank(room, limit);
 }
 
 AccountId CommandExecutor::ensure_owner(RoomId room) {

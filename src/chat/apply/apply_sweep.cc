@@ -46,7 +46,7 @@ std::optional<std::int64_t> first_expiry_ms(Store& store) {
 CommandResult CommandExecutor::apply(const Sweep&) {
   std::size_t budget = limits_.max_rows_per_command;
   const Task reservation{.kind = TaskKind::reserve_for_deferred_changes};
-  const bool needs_event = has_format(StateFormat::sixth) && !store_.deferred_changes.is_empty();
+  const bool needs_event = has_format(StateFormat::v6_cluster_records) && !store_.deferred_changes.is_empty();
   if (!needs_event || !store_.tasks.erase(reservation)) {
     sweep_rows_and_tasks(budget);
   }
@@ -60,7 +60,7 @@ CommandResult CommandExecutor::apply(const Sweep&) {
 
 void CommandExecutor::sweep_deferred_changes(std::size_t budget) {
   EventRecord::LateActivityPayload changed = apply_deferred_changes(store_, limits_, budget);
-  if (has_format(StateFormat::sixth) && !changed.accounts.empty()) {
+  if (has_format(StateFormat::v6_cluster_records) && !changed.accounts.empty()) {
     record_event({.payload = std::move(changed)});
   }
 }

@@ -84,7 +84,7 @@ CommandResult CommandExecutor::apply(const FollowThread& command) {
       !followers.follow(member, std::max(thread, store_.threads.find(thread).last_reply))) {
     return refuse(Verdict::too_many_followers);
   }
-  if (!command.remove && has_format(StateFormat::sixth)) {
+  if (!command.remove && has_format(StateFormat::v6_cluster_records)) {
     ActivityItems(store_, limits_).put_read(member, thread, ActivityKind::thread, position_);
   }
   return done(command, PersonalChange{PersonalChangeKind::thread, member.room, thread});

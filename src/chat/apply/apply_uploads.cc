@@ -81,7 +81,7 @@ CommandResult CommandExecutor::record_chunk(FileRow row, ChunkNumber number,
 }
 
 std::int64_t CommandExecutor::upload_expiry_ms(std::uint64_t unstored_bytes) const {
-  const bool expires_soon = unstored_bytes > 0 && has_format(StateFormat::fourth);
+  const bool expires_soon = unstored_bytes > 0 && has_format(StateFormat::v4_rule_changes);
   return now_ms() + (expires_soon ? kStalledUploadLifetime_ms : base::kUploadLifetime_ms);
 }
 

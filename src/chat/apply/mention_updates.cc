@@ -68,7 +68,7 @@ class AddresseeChange {
       store_.mentions.insert(after_.message, account, after_.sender);
     }
     if (const RoomMember* const member = find_member(account);
-        member != nullptr && store_.format >= StateFormat::fifth) {
+        member != nullptr && store_.format >= StateFormat::v5_activity) {
       update_item(*member);
     }
   }
@@ -89,7 +89,7 @@ class AddresseeChange {
     if (accounts.empty()) {
       return;
     }
-    if (store_.format >= StateFormat::fifth &&
+    if (store_.format >= StateFormat::v5_activity &&
         (must_defer ||
          !ActivityItems(store_, limits_).try_charge(accounts.size() * items_per_account(audience)))) {
       defer(audience);
@@ -226,7 +226,7 @@ void update_addressees(Store& store, const FormatLimits& limits, const Addressee
   } else {
     store.mentions.erase(before.message, AccountId());
   }
-  if (store.format >= StateFormat::fifth) {
+  if (store.format >= StateFormat::v5_activity) {
     const bool is_large =
         store.rooms.find(after.message.conversation)->member_count > limits.max_members_notified_at_once;
     is_large ? change.defer(ChangeAudience::everyone_else)

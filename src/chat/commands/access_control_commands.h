@@ -26,7 +26,7 @@ namespace parley::chat {
 // 18).
 struct WrongPassword {
   static constexpr std::uint32_t kNumber = 14;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -46,7 +46,7 @@ struct WrongPassword {
 // Sets a new password with a password reset link.
 struct ResetPassword {
   static constexpr std::uint32_t kNumber = 15;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   Origin origin;
@@ -63,7 +63,7 @@ struct ResetPassword {
 // Ends one or all sessions of an account.
 struct EndSessions {
   static constexpr std::uint32_t kNumber = 16;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -80,7 +80,7 @@ struct EndSessions {
 // Sets who may create an account.
 struct SetRegistration {
   static constexpr std::uint32_t kNumber = 17;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -95,7 +95,7 @@ struct SetRegistration {
 // Creates an invitation or a password reset link.
 struct MakeLink {
   static constexpr std::uint32_t kNumber = 18;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -116,7 +116,8 @@ struct MakeLink {
   bool operator==(const MakeLink&) const = default;
 
   [[nodiscard]] StateFormat required_format() const {
-    return std::max(rooms.empty() ? kSinceFormat : StateFormat::fifth, origin.format.value_or(kSinceFormat));
+    return std::max(rooms.empty() ? kSinceFormat : StateFormat::v5_activity,
+                    origin.format.value_or(kSinceFormat));
   }
 
   void validate(CommandValidator& validator) const {
@@ -130,7 +131,7 @@ struct MakeLink {
 // Deletes an invitation or a password reset link.
 struct RevokeLink {
   static constexpr std::uint32_t kNumber = 19;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -145,7 +146,7 @@ struct RevokeLink {
 // Makes an account ordinary, an admin or disabled.
 struct SetStanding {
   static constexpr std::uint32_t kNumber = 20;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -162,7 +163,7 @@ struct SetStanding {
 // Sets the name of the whole chat.
 struct SetChatName {
   static constexpr std::uint32_t kNumber = 44;
-  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v5_activity;
 
   RequestKey request;
   std::optional<Principal> principal;

@@ -18,7 +18,7 @@ namespace parley::chat {
 // Creates an account, and opens its first session.
 struct CreateAccount {
   static constexpr std::uint32_t kNumber = 1;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   RequestKey request;
   std::string name;           // In lower case.
@@ -46,7 +46,7 @@ struct CreateAccount {
 // between.
 struct LogIn {
   static constexpr std::uint32_t kNumber = 2;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   RequestKey request;
   AccountId account;
@@ -67,7 +67,7 @@ struct LogIn {
 // Ends the principal's session.
 struct LogOut {
   static constexpr std::uint32_t kNumber = 3;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   RequestKey request;
   Principal principal;
@@ -83,7 +83,7 @@ struct LogOut {
 // detected.
 struct ChangePassword {
   static constexpr std::uint32_t kNumber = 4;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   RequestKey request;
   Principal principal;
@@ -103,7 +103,7 @@ struct ChangePassword {
 // proposed this command.
 struct DeleteAccount {
   static constexpr std::uint32_t kNumber = 5;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   RequestKey request;
   Principal principal;
@@ -119,7 +119,7 @@ struct DeleteAccount {
 // opened or renewed less than a day ago.
 struct RenewSession {
   static constexpr std::uint32_t kNumber = 12;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   Principal principal;
 
@@ -130,7 +130,7 @@ struct RenewSession {
 // Changes the principal's profile. An absent field stays unchanged.
 struct SetProfile {
   static constexpr std::uint32_t kNumber = 27;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   Principal principal;

@@ -18,7 +18,7 @@ namespace parley::chat {
 // Marks the caller's activity items as read.
 struct MarkActivityRead {
   static constexpr std::uint32_t kNumber = 35;
-  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v5_activity;
 
   RequestKey request;
   Principal principal;
@@ -43,7 +43,7 @@ struct MarkActivityRead {
 // the message.
 struct MarkUnread {
   static constexpr std::uint32_t kNumber = 36;
-  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v5_activity;
 
   RequestKey request;
   Principal principal;
@@ -57,7 +57,7 @@ struct MarkUnread {
 // Follows or unfollows a thread in a room.
 struct FollowThread {
   static constexpr std::uint32_t kNumber = 37;
-  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v5_activity;
 
   RequestKey request;
   Principal principal;
@@ -72,7 +72,7 @@ struct FollowThread {
 // Advances the caller's read position in a followed thread.
 struct MarkThreadRead {
   static constexpr std::uint32_t kNumber = 38;
-  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v5_activity;
 
   RequestKey request;
   Principal principal;
@@ -87,7 +87,7 @@ struct MarkThreadRead {
 // Adds a message to the caller's saved messages, or removes it.
 struct SaveMessage {
   static constexpr std::uint32_t kNumber = 39;
-  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v5_activity;
 
   RequestKey request;
   Principal principal;
@@ -102,7 +102,7 @@ struct SaveMessage {
 // Changes the caller's preferences for a conversation. An absent field stays unchanged.
 struct SetConversationPreference {
   static constexpr std::uint32_t kNumber = 40;
-  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v5_activity;
 
   RequestKey request;
   Principal principal;
@@ -125,7 +125,7 @@ struct SetConversationPreference {
 // Sets or clears the caller's quiet hours.
 struct SetQuietHours {
   static constexpr std::uint32_t kNumber = 41;
-  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v5_activity;
 
   RequestKey request;
   Principal principal;

@@ -20,7 +20,7 @@ namespace parley::chat {
 // Creates a bot, which is an account without a password. The bot's id is the position of this command.
 struct CreateBot {
   static constexpr std::uint32_t kNumber = 46;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -43,7 +43,7 @@ struct CreateBot {
 // Changes a bot's settings. An absent field stays unchanged.
 struct UpdateBot {
   static constexpr std::uint32_t kNumber = 47;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -63,7 +63,7 @@ struct UpdateBot {
 // Deletes a bot with its tokens and hooks.
 struct DeleteBot {
   static constexpr std::uint32_t kNumber = 48;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -80,7 +80,7 @@ struct DeleteBot {
 // position, so a command can create only one of each.
 struct SetBotRoom {
   static constexpr std::uint32_t kNumber = 49;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -101,7 +101,7 @@ struct SetBotRoom {
 // - With only `token`, it revokes that token.
 struct SetBotToken {
   static constexpr std::uint32_t kNumber = 50;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -127,7 +127,7 @@ struct SetBotToken {
 // Changes how fast bots, incoming hooks and people may send. An absent limit stays unchanged.
 struct SetRateLimits {
   static constexpr std::uint32_t kNumber = 59;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   std::optional<Principal> principal;

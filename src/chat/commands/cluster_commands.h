@@ -21,7 +21,7 @@ namespace parley::chat {
 // true, and gives priority to clients' writes.
 struct Sweep {
   static constexpr std::uint32_t kNumber = 9;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   using Fields = FieldList<>;
   bool operator==(const Sweep&) const = default;
@@ -33,7 +33,7 @@ struct Sweep {
 // entry, so without the Tick a change of leader would postpone the expiry by that whole period.
 struct Tick {
   static constexpr std::uint32_t kNumber = 10;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   using Fields = FieldList<>;
   bool operator==(const Tick&) const = default;
@@ -42,7 +42,7 @@ struct Tick {
 // Stores a node's addresses in the state, so that other nodes and clients can look them up.
 struct AnnounceNode {
   static constexpr std::uint32_t kNumber = 11;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   base::NodeId node;
   base::Incarnation incarnation;
@@ -67,7 +67,7 @@ struct AnnounceNode {
 // Makes all nodes compare their state hashes as of this entry (rule 13). Changes no rows.
 struct CompareStates {
   static constexpr std::uint32_t kNumber = 13;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   using Fields = FieldList<>;
   bool operator==(const CompareStates&) const = default;
@@ -81,7 +81,7 @@ struct CompareStates {
 // newer format. Applying any such command raises the state's format as a side effect (rule 19).
 struct RaiseFormat {
   static constexpr std::uint32_t kNumber = 33;
-  static constexpr StateFormat kSinceFormat = StateFormat::fourth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v4_rule_changes;
 
   StateFormat format = kNewestStateFormat;
 
@@ -91,7 +91,7 @@ struct RaiseFormat {
   [[nodiscard]] StateFormat required_format() const { return format; }
 
   void validate(CommandValidator& validator) const {
-    validator.require(format >= StateFormat::fourth, "RaiseFormat requires state format 4 or newer");
+    validator.require(format >= StateFormat::v4_rule_changes, "RaiseFormat requires state format 4 or newer");
   }
 };
 
@@ -101,7 +101,7 @@ struct RaiseFormat {
 // key, the repeated command would fail, because the first attempt has changed the version.
 struct WriteRecord {
   static constexpr std::uint32_t kNumber = 45;
-  static constexpr StateFormat kSinceFormat = StateFormat::sixth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v6_cluster_records;
 
   RequestKey request;
   std::string name;

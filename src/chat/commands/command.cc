@@ -62,7 +62,7 @@ StateFormat required_format(const Command& command) {
     } else {
       const Origin* const from = origin(command);
       return from == nullptr ? T::kSinceFormat
-                             : std::max(T::kSinceFormat, from->format.value_or(StateFormat::teams));
+                             : std::max(T::kSinceFormat, from->format.value_or(StateFormat::v2_rooms));
     }
   };
   return std::visit(format_of, command);

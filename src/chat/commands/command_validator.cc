@@ -66,7 +66,7 @@ class FieldValidator : public CommandValidator {
   void check(TokenId id) { require(is_id_or_none(id), "a token id is out of range"); }
   void check(ReceiverId id) { require(is_id_or_none(id), "a hook id or subscription id is out of range"); }
   void check(StateFormat format) {
-    require(format >= StateFormat::files && format <= kNewestStateFormat,
+    require(format >= StateFormat::v3_files && format <= kNewestStateFormat,
             "this version does not support the requested state format");
   }
   void check(const FileMetadata& file) {

@@ -17,7 +17,7 @@ namespace parley::chat {
 // Changes an account's login name.
 struct RenameAccount {
   static constexpr std::uint32_t kNumber = 78;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -39,7 +39,7 @@ struct RenameAccount {
 // further personal data. They also erase the person's messages if `erases_messages` is set.
 struct EraseAccount {
   static constexpr std::uint32_t kNumber = 79;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -56,7 +56,7 @@ struct EraseAccount {
 // Deletes a room. Tasks erase its messages.
 struct DeleteRoom {
   static constexpr std::uint32_t kNumber = 80;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -71,7 +71,7 @@ struct DeleteRoom {
 // Sets for how long messages are kept.
 struct SetRetention {
   static constexpr std::uint32_t kNumber = 81;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   std::optional<Principal> principal;

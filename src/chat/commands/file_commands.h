@@ -20,7 +20,7 @@ namespace parley::chat {
 // Begins an upload, and reserves space for the whole file.
 struct CreateFile {
   static constexpr std::uint32_t kNumber = 28;
-  static constexpr StateFormat kSinceFormat = StateFormat::files;
+  static constexpr StateFormat kSinceFormat = StateFormat::v3_files;
 
   RequestKey request;
   Principal principal;
@@ -36,7 +36,7 @@ struct CreateFile {
 // store is in use, in that store (rule 24). The command is idempotent, so it needs no request key.
 struct NoteChunk {
   static constexpr std::uint32_t kNumber = 29;
-  static constexpr StateFormat kSinceFormat = StateFormat::files;
+  static constexpr StateFormat kSinceFormat = StateFormat::v3_files;
 
   Principal principal;
   FileId file;
@@ -54,7 +54,7 @@ struct NoteChunk {
 // Deletes one of the principal's files for everybody.
 struct DeleteFile {
   static constexpr std::uint32_t kNumber = 30;
-  static constexpr StateFormat kSinceFormat = StateFormat::files;
+  static constexpr StateFormat kSinceFormat = StateFormat::v3_files;
 
   RequestKey request;
   Principal principal;
@@ -68,7 +68,7 @@ struct DeleteFile {
 // Sets or removes a profile picture or a room's picture.
 struct SetPicture {
   static constexpr std::uint32_t kNumber = 31;
-  static constexpr StateFormat kSinceFormat = StateFormat::files;
+  static constexpr StateFormat kSinceFormat = StateFormat::v3_files;
 
   RequestKey request;
   Principal principal;
@@ -84,7 +84,7 @@ struct SetPicture {
 // comes from the operator.
 struct SetFileLimits {
   static constexpr std::uint32_t kNumber = 32;
-  static constexpr StateFormat kSinceFormat = StateFormat::files;
+  static constexpr StateFormat kSinceFormat = StateFormat::v3_files;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -108,7 +108,7 @@ struct SetFileLimits {
 // An admin or the operator deletes one file of an account, its unsent files, or all its files.
 struct DeleteAccountFiles {
   static constexpr std::uint32_t kNumber = 34;
-  static constexpr StateFormat kSinceFormat = StateFormat::fourth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v4_rule_changes;
 
   RequestKey request;
   std::optional<Principal> principal;

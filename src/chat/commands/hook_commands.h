@@ -21,7 +21,7 @@ namespace parley::chat {
 // Creates a hook, whose id is the position of this command. The struct Hook describes the fields.
 struct CreateHook {
   static constexpr std::uint32_t kNumber = 51;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -60,7 +60,7 @@ struct CreateHook {
 // Changes a hook. An absent field stays unchanged.
 struct UpdateHook {
   static constexpr std::uint32_t kNumber = 52;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -87,7 +87,7 @@ struct UpdateHook {
 // Deletes a hook. Its bot and its messages stay.
 struct DeleteHook {
   static constexpr std::uint32_t kNumber = 53;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -103,7 +103,7 @@ struct DeleteHook {
 // has taken from the HTTP response to the call of an outgoing hook or a slash command.
 struct PostHookMessage {
   static constexpr std::uint32_t kNumber = 54;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   HookId hook;

@@ -25,7 +25,7 @@ namespace parley::chat {
 // Records in the audit log that the operator has started an import.
 struct StartImport {
   static constexpr std::uint32_t kNumber = 60;
-  static constexpr StateFormat kSinceFormat = StateFormat::eighth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v8_imports;
 
   using Fields = FieldList<>;
   bool operator==(const StartImport&) const = default;
@@ -35,7 +35,7 @@ struct StartImport {
 // result contains the account's id.
 struct ImportAccount {
   static constexpr std::uint32_t kNumber = 61;
-  static constexpr StateFormat kSinceFormat = StateFormat::eighth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v8_imports;
 
   std::string key;
   std::uint32_t fingerprint = 0;
@@ -68,7 +68,7 @@ struct ImportAccount {
 // - If there is one, the command uses it if ImportTarget::can_be_taken_over() is true, and is refused if not.
 struct LockForImport {
   static constexpr std::uint32_t kNumber = 62;
-  static constexpr StateFormat kSinceFormat = StateFormat::eighth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v8_imports;
 
   std::string key;
   std::uint32_t fingerprint = 0;
@@ -176,7 +176,7 @@ struct ImportedDetails {
 // Appends a message to a locked conversation. The message counts as read, and notifies nobody.
 struct ImportMessage {
   static constexpr std::uint32_t kNumber = 63;
-  static constexpr StateFormat kSinceFormat = StateFormat::eighth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v8_imports;
 
   std::string key;
   std::uint32_t fingerprint = 0;
@@ -226,7 +226,7 @@ struct ImportedMember {
 // repeated import does not bring back someone who has left.
 struct ImportMembers {
   static constexpr std::uint32_t kNumber = 64;
-  static constexpr StateFormat kSinceFormat = StateFormat::eighth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v8_imports;
 
   RoomId room;
   std::vector<ImportedMember> members;
@@ -243,7 +243,7 @@ struct ImportMembers {
 // commands, so the importer repeats the command while the result says `has_more`.
 struct UnlockAfterImport {
   static constexpr std::uint32_t kNumber = 65;
-  static constexpr StateFormat kSinceFormat = StateFormat::eighth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v8_imports;
 
   ConversationId conversation;  // The conversation to unlock.
 
@@ -255,7 +255,7 @@ struct UnlockAfterImport {
 // repeated command creates a second file, which expires unused.
 struct ImportFile {
   static constexpr std::uint32_t kNumber = 66;
-  static constexpr StateFormat kSinceFormat = StateFormat::eighth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v8_imports;
 
   AccountId owner;  // The account whose space the file uses.
   FileMetadata metadata;
@@ -271,7 +271,7 @@ struct ImportFile {
 // Like NoteChunk, but needs no session of the file's owner.
 struct ImportChunk {
   static constexpr std::uint32_t kNumber = 67;
-  static constexpr StateFormat kSinceFormat = StateFormat::eighth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v8_imports;
 
   FileId file;
   ChunkNumber number;  // The chunk's number, counted from 1, or 0 for the file's preview.
@@ -290,7 +290,7 @@ struct ImportChunk {
 // has received a picture from an import before.
 struct ImportPicture {
   static constexpr std::uint32_t kNumber = 68;
-  static constexpr StateFormat kSinceFormat = StateFormat::eighth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v8_imports;
 
   // The room. If it is not set, the picture is the profile picture of the file's owner.
   RoomId room;

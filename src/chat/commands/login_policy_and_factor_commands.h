@@ -16,7 +16,7 @@ namespace parley::chat {
 // Changes the login policy. An absent field stays unchanged.
 struct SetLoginPolicy {
   static constexpr std::uint32_t kNumber = 69;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -68,7 +68,7 @@ struct SecondFactor {
 // this command completes.
 struct AddSecondFactor {
   static constexpr std::uint32_t kNumber = 70;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   std::optional<Principal> principal;  // Present if the caller is logged in.
@@ -98,7 +98,7 @@ struct AddSecondFactor {
 // Removes one of the caller's own factors, or all factors of another account.
 struct RemoveSecondFactors {
   static constexpr std::uint32_t kNumber = 71;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -119,7 +119,7 @@ struct RemoveSecondFactors {
 // Replaces the caller's recovery codes.
 struct SetRecoveryCodes {
   static constexpr std::uint32_t kNumber = 72;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   Principal principal;
@@ -146,7 +146,7 @@ struct SetRecoveryCodes {
 // the caller learns the result. In that case neither `factor` nor `recovery_hash` is set.
 struct CompleteLogin {
   static constexpr std::uint32_t kNumber = 73;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   Origin origin;
@@ -171,7 +171,7 @@ struct CompleteLogin {
 // Creates a login ticket with which another program can open a session of the caller's account.
 struct ApproveDeviceLogin {
   static constexpr std::uint32_t kNumber = 74;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   Principal principal;

@@ -20,7 +20,7 @@ namespace parley::chat {
 // Sends a direct message, or a message to a room.
 struct SendMessage {
   static constexpr std::uint32_t kNumber = 6;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   RequestKey request;
   Principal principal;
@@ -51,17 +51,17 @@ struct SendMessage {
 
   // Returns the oldest state format that supports all the fields in use.
   [[nodiscard]] StateFormat required_format() const {
-    return mentions ? StateFormat::fifth : request_format();
+    return mentions ? StateFormat::v5_activity : request_format();
   }
   // Like required_format(), but only for the fields that come from the client's request.
   [[nodiscard]] StateFormat request_format() const {
     if (!thread.is_none() || also_to_room) {
-      return StateFormat::fifth;
+      return StateFormat::v5_activity;
     }
     if (!files.empty()) {
-      return StateFormat::files;
+      return StateFormat::v3_files;
     }
-    return room.is_none() && reply_to.is_none() ? StateFormat::first : StateFormat::teams;
+    return room.is_none() && reply_to.is_none() ? StateFormat::v1 : StateFormat::v2_rooms;
   }
 
   void validate(CommandValidator& validator) const {
@@ -75,7 +75,7 @@ struct SendMessage {
 // Marks direct messages that the caller has received as read.
 struct MarkRead {
   static constexpr std::uint32_t kNumber = 7;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   RequestKey request;
   Principal principal;
@@ -93,7 +93,7 @@ struct MarkRead {
 // Deletes direct messages from the caller's own view. The other account still sees them.
 struct DeleteMessages {
   static constexpr std::uint32_t kNumber = 8;
-  static constexpr StateFormat kSinceFormat = StateFormat::first;
+  static constexpr StateFormat kSinceFormat = StateFormat::v1;
 
   RequestKey request;
   Principal principal;
@@ -111,7 +111,7 @@ struct DeleteMessages {
 // Edits or retracts a message, or changes its reactions or its pin.
 struct ChangeMessage {
   static constexpr std::uint32_t kNumber = 26;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   Principal principal;
@@ -127,7 +127,9 @@ struct ChangeMessage {
                            Field<5, &ChangeMessage::text>, Field<6, &ChangeMessage::mentions>>;
   bool operator==(const ChangeMessage&) const = default;
 
-  [[nodiscard]] StateFormat required_format() const { return mentions ? StateFormat::fifth : kSinceFormat; }
+  [[nodiscard]] StateFormat required_format() const {
+    return mentions ? StateFormat::v5_activity : kSinceFormat;
+  }
 
   void validate(CommandValidator& validator) const {
     validator.require(change >= MessageChange::edit && change <= MessageChange::unpin,

@@ -15,7 +15,7 @@ namespace parley::chat {
 // Creates or updates the push subscription of the principal's session.
 struct SubscribePush {
   static constexpr std::uint32_t kNumber = 55;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   Principal principal;
@@ -29,7 +29,7 @@ struct SubscribePush {
 // Deletes the push subscription of the principal's session, if it has one.
 struct UnsubscribePush {
   static constexpr std::uint32_t kNumber = 56;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   Principal principal;
@@ -43,7 +43,7 @@ struct UnsubscribePush {
 // key.
 struct EndReceiver {
   static constexpr std::uint32_t kNumber = 57;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   ReceiverId receiver;
@@ -59,7 +59,7 @@ struct EndReceiver {
 // Turns push on or off for the whole chat. The subscriptions are kept while push is off.
 struct SetPushEnabled {
   static constexpr std::uint32_t kNumber = 58;
-  static constexpr StateFormat kSinceFormat = StateFormat::seventh;
+  static constexpr StateFormat kSinceFormat = StateFormat::v7_integrations;
 
   RequestKey request;
   std::optional<Principal> principal;  // An admin. Absent if the command comes from the operator.

@@ -68,14 +68,14 @@ struct CanonicalEncoding {
     add(c.recipient);
     add(c.recipient_id);
     add(c.body);
-    if (c.request_format() >= StateFormat::teams) {
+    if (c.request_format() >= StateFormat::v2_rooms) {
       add(c.room);
       add(c.reply_to);
     }
-    if (c.request_format() >= StateFormat::files) {
+    if (c.request_format() >= StateFormat::v3_files) {
       add(c.files);
     }
-    if (c.request_format() >= StateFormat::fifth) {
+    if (c.request_format() >= StateFormat::v5_activity) {
       add(c.thread);
       add(c.also_to_room);
     }

@@ -19,7 +19,7 @@ namespace parley::chat {
 // Creates a room with the principal as its owner.
 struct CreateRoom {
   static constexpr std::uint32_t kNumber = 21;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   Principal principal;
@@ -42,7 +42,7 @@ struct CreateRoom {
 // Changes a room's settings. An absent field stays unchanged.
 struct UpdateRoom {
   static constexpr std::uint32_t kNumber = 22;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   Principal principal;
@@ -67,7 +67,7 @@ struct UpdateRoom {
 // Adds the principal to a room, or removes the principal from it.
 struct JoinOrLeave {
   static constexpr std::uint32_t kNumber = 23;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   Principal principal;
@@ -82,7 +82,7 @@ struct JoinOrLeave {
 // Adds, removes, promotes or demotes members of a room.
 struct ChangeMembers {
   static constexpr std::uint32_t kNumber = 24;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   Principal principal;
@@ -107,7 +107,7 @@ struct ChangeMembers {
 // `set_seat` in command.proto.
 struct SetMemberState {
   static constexpr std::uint32_t kNumber = 25;
-  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+  static constexpr StateFormat kSinceFormat = StateFormat::v2_rooms;
 
   RequestKey request;
   Principal principal;
@@ -124,7 +124,7 @@ struct SetMemberState {
 // Finds or creates the group of the caller and other accounts, and makes all of them members.
 struct OpenGroup {
   static constexpr std::uint32_t kNumber = 42;
-  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v5_activity;
 
   RequestKey request;
   Principal principal;
@@ -144,7 +144,7 @@ struct OpenGroup {
 // bot joins a default room.
 struct SetDefaultRoom {
   static constexpr std::uint32_t kNumber = 43;
-  static constexpr StateFormat kSinceFormat = StateFormat::fifth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v5_activity;
 
   RequestKey request;
   std::optional<Principal> principal;

@@ -48,7 +48,7 @@ struct SsoProvider {
 // Configures single sign-on.
 struct SetSsoProvider {
   static constexpr std::uint32_t kNumber = 75;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   std::optional<Principal> principal;
@@ -65,7 +65,7 @@ struct SetSsoProvider {
 // identity has no account, the command creates one, provided that the rules for registration allow that.
 struct LogInWithSso {
   static constexpr std::uint32_t kNumber = 76;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   Origin origin;
@@ -95,7 +95,7 @@ struct LogInWithSso {
 // Links an account to an identity at the provider, or unlinks it.
 struct SetSsoIdentity {
   static constexpr std::uint32_t kNumber = 77;
-  static constexpr StateFormat kSinceFormat = StateFormat::ninth;
+  static constexpr StateFormat kSinceFormat = StateFormat::v9_logins_and_erasure;
 
   RequestKey request;
   std::optional<Principal> principal;

@@ -33,19 +33,20 @@ using FileId = base::StrongId<struct FileIdTag>;
 // each change. It is none while the account has no password. A bot never has one.
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
 
-// Determines which tables a state has and which rules commands follow (docs/state-machine.md).
+// Determines which tables a state has and which rules commands follow (docs/state-machine.md). Each name
+// gives the format's number and its main addition. A format can also change other rules.
 enum class StateFormat : std::uint8_t {
-  first = 1,
-  teams = 2,
-  files = 3,
-  fourth = 4,
-  fifth = 5,
-  sixth = 6,
-  seventh = 7,
-  eighth = 8,
-  ninth = 9
+  v1 = 1,
+  v2_rooms = 2,
+  v3_files = 3,
+  v4_rule_changes = 4,
+  v5_activity = 5,
+  v6_cluster_records = 6,
+  v7_integrations = 7,
+  v8_imports = 8,
+  v9_logins_and_erasure = 9,
 };
-inline constexpr StateFormat kNewestStateFormat = StateFormat::ninth;
+inline constexpr StateFormat kNewestStateFormat = StateFormat::v9_logins_and_erasure;
 
 // Identifies a session. It is the SHA-256 hash of the 32 random bytes in the session's token. The token
 // itself is never stored. A bot's token has the same format, and its hash takes the place of a session.

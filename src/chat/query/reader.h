@@ -41,7 +41,7 @@ struct SessionInfo {
   // support the RenewSession command. A node may propose that command only if all members support it, so an
   // earlier renewal proves that all members supported the command at that time.
   bool was_renewed = false;
-  StateFormat format = StateFormat::first;  // The state format of the read snapshot.
+  StateFormat format = StateFormat::v1;  // The state format of the read snapshot.
 };
 // The data that is needed to verify a password. Argon2id takes tens of milliseconds, and a read snapshot must
 // be brief. The caller therefore takes this copy of the data, and verifies the password outside any read

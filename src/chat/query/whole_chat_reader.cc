@@ -88,8 +88,8 @@ struct WholeChatReader::State {
 
   std::unique_ptr<SQLite::Database> db;
   Store store;
-  Statements conversation_sql{*db, store.format, StateFormat::first};
-  Statements room_sql{*db, store.format, StateFormat::teams};
+  Statements conversation_sql{*db, store.format, StateFormat::v1};
+  Statements room_sql{*db, store.format, StateFormat::v2_rooms};
 };
 
 WholeChatReader::WholeChatReader(std::unique_ptr<State> state) : state_(std::move(state)) {}

@@ -498,7 +498,7 @@ class SearchIndex::IndexFile {
   // Empties SQLite's WAL, whose old frames still contain deleted words.
   void truncate_wal() { db_->exec("PRAGMA wal_checkpoint(TRUNCATE)"); }
 
-  static constexpr StateFormat kAnyFormat = StateFormat::first;
+  static constexpr StateFormat kAnyFormat = StateFormat::v1;
   std::unique_ptr<SQLite::Database> db_;
   Statements sql_{*db_, kAnyFormat, kAnyFormat};
   SearchShards shards_;

@@ -101,7 +101,7 @@ class SearchShards {
   // Adds `entry` to `shard`, or to a new shard if `shard` is null or full. Returns the shard that it used.
   Shard& append_to(Shard* shard, const SearchEntry& entry);
 
-  static constexpr StateFormat kAnyFormat = StateFormat::first;
+  static constexpr StateFormat kAnyFormat = StateFormat::v1;
   SQLite::Database& db_;
   const std::size_t shard_bytes_;
   Statements sql_{db_, kAnyFormat, kAnyFormat};

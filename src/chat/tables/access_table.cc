@@ -11,8 +11,8 @@ constexpr int kChatNameSetting = 1;      // The id of its row in table `text_set
 }  // namespace
 
 AccessTable::AccessTable(SQLite::Database& db, const StateFormat& format)
-    : sql_(db, format, StateFormat::teams),
-      extras_(db, format, StateFormat::fifth),
+    : sql_(db, format, StateFormat::v2_rooms),
+      extras_(db, format, StateFormat::v5_activity),
       oldest_account_(db, "SELECT id FROM account WHERE alive = 1 ORDER BY id LIMIT 1") {}
 
 Registration AccessTable::registration() {

@@ -12,7 +12,7 @@ namespace parley::chat {
 
 class AuditTable {
  public:
-  AuditTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::teams) {}
+  AuditTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::v2_rooms) {}
 
   // Appends the entry. If the entry's category then has more than `max_entries` entries, deletes that
   // category's oldest entry.

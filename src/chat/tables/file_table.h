@@ -36,7 +36,7 @@ using FileHolder = base::StrongId<struct FileHolderTag>;
 
 class FileTable {
  public:
-  FileTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::files) {}
+  FileTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::v3_files) {}
   void clear_cache();
 
   // Returns nullopt if the file does not exist or was deleted.

@@ -45,7 +45,7 @@ struct OriginalText {
 class MessageDetailTable {
  public:
   MessageDetailTable(SQLite::Database& db, const StateFormat& format)
-      : sql_(db, format, StateFormat::teams), captions_(db, format, StateFormat::fifth) {}
+      : sql_(db, format, StateFormat::v2_rooms), captions_(db, format, StateFormat::v5_activity) {}
 
   // Returns nullopt if the message has no details. It then has no edit history or reactions either.
   [[nodiscard]] std::optional<MessageDetailRow> find(MessageId message);

@@ -21,7 +21,7 @@ struct ProfileRow {
 class ProfileTable {
  public:
   ProfileTable(SQLite::Database& db, const StateFormat& format)
-      : sql_(db, format, StateFormat::teams), accounts_(db, format, StateFormat::first) {}
+      : sql_(db, format, StateFormat::v2_rooms), accounts_(db, format, StateFormat::v1) {}
 
   // Returns an empty row if the account has no profile.
   [[nodiscard]] ProfileRow find(AccountId account);

@@ -15,7 +15,8 @@ namespace parley::chat {
 
 class RecordTable {
  public:
-  RecordTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::sixth) {}
+  RecordTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v6_cluster_records) {}
 
   // Returns none if the record does not exist.
   [[nodiscard]] Position version_of(const std::string& name) {

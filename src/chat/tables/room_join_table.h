@@ -20,7 +20,8 @@ struct PendingJoin {
 
 class RoomJoinTable {
  public:
-  RoomJoinTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::fifth) {}
+  RoomJoinTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v5_activity) {}
 
   void insert_notice(RoomId room, Position position, std::int64_t at_unix_ms,
                      std::vector<AccountId> accounts);

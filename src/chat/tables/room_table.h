@@ -20,9 +20,9 @@ namespace parley::chat {
 class RoomTable {
  public:
   RoomTable(SQLite::Database& db, const StateFormat& format, std::size_t cache_limit)
-      : sql_(db, format, StateFormat::teams),
-        additions_(db, format, StateFormat::fourth),
-        extras_(db, format, StateFormat::fifth),
+      : sql_(db, format, StateFormat::v2_rooms),
+        additions_(db, format, StateFormat::v4_rule_changes),
+        extras_(db, format, StateFormat::v5_activity),
         rooms_(cache_limit),
         member_lists_(cache_limit) {}
   void clear_cache();

@@ -60,7 +60,7 @@ StateRow StateRowTable::load() {
 
 StateFormat StateRowTable::load_format() {
   StatementRun run(load_format_);
-  return run.step() ? static_cast<StateFormat>(run.integer(0)) : StateFormat::first;
+  return run.step() ? static_cast<StateFormat>(run.integer(0)) : StateFormat::v1;
 }
 
 StoredHash StateRowTable::load_hash() {

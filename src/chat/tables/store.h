@@ -168,7 +168,7 @@ struct Store {
     return failed_logins.limit_status(name, account, from.network, state_row.timestamp);
   }
 
-  StateFormat format = StateFormat::first;
+  StateFormat format = StateFormat::v1;
   RowHashHints hints;
   StateRowTable state_row_table;
   AccountTable accounts;

@@ -69,7 +69,8 @@ struct Task {
 
 class TaskTable {
  public:
-  TaskTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::fourth) {}
+  TaskTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v4_rule_changes) {}
   void clear_cache() { first_.reset(); }
 
   // Returns the task that runs next. The result is cached.

@@ -43,7 +43,7 @@ std::vector<Reaction> reactions_to(Store& store, MessageId message) {
   std::vector<Reaction> reactions;
   std::vector<std::string> keys;  // One for each element of `reactions`.
   for (const ReactionRow& row : store.details.reactions(message)) {
-    std::string key = store.format >= StateFormat::fifth ? reaction_key(row.emoji) : row.emoji;
+    std::string key = store.format >= StateFormat::v5_activity ? reaction_key(row.emoji) : row.emoji;
     const auto index = static_cast<std::size_t>(std::ranges::find(keys, key) - keys.begin());
     if (index == keys.size()) {
       keys.push_back(std::move(key));

@@ -60,7 +60,7 @@ struct ApplyProgress {
   // after a snapshot install this may be newer than every entry that the core loop has seen.
   std::atomic<std::int64_t> cluster_time_ms{0};
   std::atomic<std::int64_t> wall_unix_ms{0};
-  std::atomic<chat::StateFormat> format{chat::StateFormat::first};
+  std::atomic<chat::StateFormat> format{chat::StateFormat::v1};
   std::atomic<bool> has_sweep_work{false};
   std::atomic<bool> has_urgent_sweep_work{false};       // Sweeps must be frequent even under load.
   std::atomic<std::int64_t> next_expiry_ms{INT64_MAX};  // In cluster time. INT64_MAX if nothing will expire.

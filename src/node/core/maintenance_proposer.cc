@@ -58,7 +58,7 @@ std::optional<EntryId> MaintenanceProposer::propose_next(SteadyTime now) {
 // command needs a newer format, and that command then raises the format.
 bool MaintenanceProposer::can_raise_format() const {
   const chat::StateFormat format = progress_.format.load(std::memory_order_relaxed);
-  return format > chat::StateFormat::first && format < chat::kNewestStateFormat &&
+  return format > chat::StateFormat::v1 && format < chat::kNewestStateFormat &&
          formats_.newest_common_command(log_.core().configuration(), log_.core().config().self, 0) >=
              chat::newest_command_of(chat::kNewestStateFormat);
 }

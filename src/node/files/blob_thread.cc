@@ -238,7 +238,7 @@ const blobs::Members& BlobThread::members() {
 }
 
 bool BlobThread::send(base::NodeId to, blobs::Message message) {
-  if (!formats_.peers_supporting(chat::StateFormat::files).contains(to) ||
+  if (!formats_.peers_supporting(chat::StateFormat::v3_files).contains(to) ||
       !transport_.send(to, std::move(message))) {
     return false;
   }

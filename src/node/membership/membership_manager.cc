@@ -394,7 +394,7 @@ void MembershipManager::check_own_eligibility() {
 // format after the first. So if this node has such a log or such a format, no member runs 0.1.1. Otherwise
 // the result is true only if every other member has sent a Hello with the current protocol.
 bool MembershipManager::all_support_removed_list(const raft::Configuration& members) const {
-  return log_.core().compaction().index > raft::Index(1) || state_format_ > chat::StateFormat::first ||
+  return log_.core().compaction().index > raft::Index(1) || state_format_ > chat::StateFormat::v1 ||
          std::ranges::all_of(raft::all_members(members), [this](const raft::Member& member) {
            return member == log_.core().config().self || supports_current_protocol(member.id);
          });

@@ -142,7 +142,7 @@ class MembershipManager {
   Send send_;
   raft::MembershipPolicy policy_;
   raft::Candidacies candidacies_;
-  chat::StateFormat state_format_ = chat::StateFormat::first;
+  chat::StateFormat state_format_ = chat::StateFormat::v1;
   std::map<base::NodeId, Hello> last_hellos_;  // The last Hello of each node, including non-members.
   std::map<base::NodeId, TrackedNode> joiners_;
   std::map<base::NodeId, TrackedNode> non_members_;

@@ -41,7 +41,7 @@ void write_as_session(const CallBasePtr& call, MakeCommand make_command, WriteCa
 // with UPGRADE_UNFINISHED and nothing is proposed.
 void write_as_admin(const CallBasePtr& call,
                     std::function<chat::Command(const std::optional<chat::Principal>&)> make_command,
-                    WriteCallback on_success, chat::StateFormat format = chat::StateFormat::teams);
+                    WriteCallback on_success, chat::StateFormat format = chat::StateFormat::v2_rooms);
 
 // Returns the success callback for a write whose response needs only the position.
 template <class Request, class Response>

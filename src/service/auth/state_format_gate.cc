@@ -41,15 +41,15 @@ void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat for
 std::optional<chat::Origin> origin_if_supported(const CallBase& call) {
   chat::Origin origin = call.origin();
   for (const chat::StateFormat format :
-       {chat::StateFormat::ninth, chat::StateFormat::eighth, chat::StateFormat::seventh,
-        chat::StateFormat::sixth, chat::StateFormat::fifth, chat::StateFormat::fourth,
-        chat::StateFormat::files}) {
+       {chat::StateFormat::v9_logins_and_erasure, chat::StateFormat::v8_imports,
+        chat::StateFormat::v7_integrations, chat::StateFormat::v6_cluster_records,
+        chat::StateFormat::v5_activity, chat::StateFormat::v4_rule_changes, chat::StateFormat::v3_files}) {
     if (is_format_usable(call, format)) {
       origin.format = format;
       return origin;
     }
   }
-  return optional_if(is_format_usable(call, chat::StateFormat::teams), std::move(origin));
+  return optional_if(is_format_usable(call, chat::StateFormat::v2_rooms), std::move(origin));
 }
 
 }  // namespace parley::service

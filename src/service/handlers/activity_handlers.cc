@@ -18,7 +18,7 @@ void list_activity(const CallPtr<v1::ListActivityRequest, v1::ListActivityRespon
                     const auto& request = call->request();
                     const auto activity = reader.activity(caller.account, request.unread_only(),
                                                           {request.page_size(), request.page_token()});
-                    if (fail_if_error(*call, check_format(*call, chat::StateFormat::fifth), activity)) {
+                    if (fail_if_error(*call, check_format(*call, chat::StateFormat::v5_activity), activity)) {
                       return;
                     }
                     for (const chat::ActivityItem& item : activity->page.items) {

@@ -136,7 +136,7 @@ void set_file_limits(const CallPtr<v1::SetFileLimitsRequest, v1::SetFileLimitsRe
                             optional_if(request.has_account_bytes(), request.account_bytes()),
                             optional_if(request.has_cluster_bytes(), request.cluster_bytes())});
   };
-  require_format(call, chat::StateFormat::files,
+  require_format(call, chat::StateFormat::v3_files,
                  [call, make_command] { write_as_admin(call, make_command, respond_with_position(call)); });
 }
 
@@ -202,7 +202,7 @@ void delete_account_files(
                                                         .file = chat::FileId(request.file_id()),
                                                         .includes_sent = request.include_sent()});
   };
-  write_as_admin(call, make_command, respond_with_position(call), chat::StateFormat::fourth);
+  write_as_admin(call, make_command, respond_with_position(call), chat::StateFormat::v4_rule_changes);
 }
 
 void set_picture(const CallPtr<v1::SetPictureRequest, v1::SetPictureResponse>& call) {

@@ -11,7 +11,7 @@
 namespace parley::service {
 
 // The state format that introduced bots, hooks and subscriptions.
-inline constexpr chat::StateFormat kIntegrationsFormat = chat::StateFormat::seventh;
+inline constexpr chat::StateFormat kIntegrationsFormat = chat::StateFormat::v7_integrations;
 
 // Returns the node's IntegrationsApi. Fails if the node has none or is shutting down.
 [[nodiscard]] base::Result<IntegrationsApi*> integrations_of(const CallBase& call);

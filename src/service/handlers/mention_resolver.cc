@@ -58,7 +58,7 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
         propose_(std::move(propose)) {}
 
   void start(const PermitPtr& permit) {
-    if (targets_.empty() || call_->service().format >= chat::StateFormat::fifth) {
+    if (targets_.empty() || call_->service().format >= chat::StateFormat::v5_activity) {
       parse(permit);
       return;
     }
@@ -67,10 +67,11 @@ class MentionResolution : public std::enable_shared_from_this<MentionResolution>
     //
     // The service caches the state's format. After a restart, the cached format is 1 until a read updates it.
     // An outdated value could make format 5 seem unusable. So call require_format() first, which makes such a
-    // read if the cached format is below the required one. Require only format 2 (`teams`), which room
+    // read if the cached format is below the required one. Require only format 2, which room
     // messages and edits need anyway. Requiring format 5 would reject valid calls in an older cluster.
-    require_format(call_, chat::StateFormat::teams, [self = shared_from_this(), permit] {
-      is_format_usable(*self->call_, chat::StateFormat::fifth) ? self->parse_later(permit) : self->propose_();
+    require_format(call_, chat::StateFormat::v2_rooms, [self = shared_from_this(), permit] {
+      is_format_usable(*self->call_, chat::StateFormat::v5_activity) ? self->parse_later(permit)
+                                                                     : self->propose_();
     });
   }
 

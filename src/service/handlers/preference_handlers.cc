@@ -30,8 +30,8 @@ base::Result<chat::QuietHours> check_quiet_hours(const v1::QuietHours& hours) {
 void get_preferences(const CallPtr<v1::GetPreferencesRequest, v1::GetPreferencesResponse>& call) {
   read_as_session(call, call->request().stale(),
                   [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-                    if (const auto preferences = reader.preferences(caller.account);
-                        !fail_if_error(*call, check_format(*call, chat::StateFormat::fifth), preferences)) {
+                    if (const auto preferences = reader.preferences(caller.account); !fail_if_error(
+                            *call, check_format(*call, chat::StateFormat::v5_activity), preferences)) {
                       convert(*preferences, call->response());
                       call->succeed(as_of);
                     }

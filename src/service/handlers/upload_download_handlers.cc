@@ -182,7 +182,7 @@ void write_file(const CallPtr<v1::WriteFileRequest, v1::WriteFileResponse>& call
     call->fail(chat::error_of(chat::Verdict::no_such_chunk));
   } else if (!fail_if_error(*call, check_id("file_id", request.file_id()),
                             session_from_token(call->node(), call->authorization()))) {
-    require_format(call, chat::StateFormat::files, [call] { write_chunk(call); });
+    require_format(call, chat::StateFormat::v3_files, [call] { write_chunk(call); });
   }
 }
 

@@ -18,7 +18,7 @@
 
 namespace parley::service {
 
-inline constexpr chat::StateFormat kLoginFormat = chat::StateFormat::ninth;
+inline constexpr chat::StateFormat kLoginFormat = chat::StateFormat::v9_logins_and_erasure;
 inline constexpr std::size_t kMaxLoginLabelChars = 64;
 
 // Runs `then` with the login key. `then` runs on a worker thread, and must not keep the LoginApi.

@@ -103,7 +103,7 @@ const blobs::Members& BlobRunner::members() {
 }
 
 bool BlobRunner::send(base::NodeId to, blobs::Message message) {
-  return formats_.peers_supporting(chat::StateFormat::files).contains(to) &&
+  return formats_.peers_supporting(chat::StateFormat::v3_files).contains(to) &&
          process_.send_now(to, std::move(message));
 }
 

@@ -23,7 +23,7 @@ using parley::testing::number_from_environment;
 class ScanModel {
  public:
   ScanModel(std::uint64_t seed, const FormatLimits& limits) : random_(seed), harness_(limits) {
-    harness_.apply(RaiseFormat{StateFormat::seventh});
+    harness_.apply(RaiseFormat{StateFormat::v7_integrations});
     for (const char* name : {"bob", "cat", "dan", "eve"}) {
       users_.push_back(harness_.create_account(name));
     }

@@ -21,7 +21,7 @@ class DeliveryQueriesTest : public ::testing::Test {
   using Ids = std::vector<MessageId>;
 
   DeliveryQueriesTest() {
-    harness.apply(RaiseFormat{StateFormat::seventh});
+    harness.apply(RaiseFormat{StateFormat::v7_integrations});
     room = create_room("general");
     phone = setup.subscribe(bob);
     start = harness.position();
@@ -393,7 +393,7 @@ TEST_F(DeliveryQueriesTest, HooksGetOnlyTheirMessages) {
 }
 
 TEST_F(DeliveryQueriesTest, MessageOfAnErasedPersonIsNotDeliveredWhileItAwaitsErasure) {
-  harness.apply(RaiseFormat{StateFormat::ninth});
+  harness.apply(RaiseFormat{StateFormat::v9_logins_and_erasure});
   const HookId hook =
       setup.create_hook({.kind = HookKind::outgoing, .bot = setup.create_bot("ci-bot", room).id});
   const MessageId id = post(cat, {.mentions = Mentions{.names = {"bob"}}});

@@ -15,7 +15,7 @@ class Erasure : public testing::TeamFixture {
   static constexpr std::int64_t kHour_ms = 3'600'000;
   static constexpr std::int64_t kYear_ms = kHour_ms * 24 * 365;
 
-  Erasure() : TeamFixture({.max_rows_per_command = 40}, StateFormat::ninth) {}
+  Erasure() : TeamFixture({.max_rows_per_command = 40}, StateFormat::v9_logins_and_erasure) {}
 
   template <class Kind>
   Verdict as(const User& user, auto... fields) {

@@ -398,7 +398,7 @@ TEST(BotsInANewChat, TheFirstPersonIsTheAdminEvenIfBotsExist) {
     ASSERT_EQ(harness.apply(CreateBot{.request = harness.new_request_key(), .name = name}).verdict,
               Verdict::done);
   }
-  EXPECT_EQ(harness.machine().format(), StateFormat::seventh);
+  EXPECT_EQ(harness.machine().format(), StateFormat::v7_integrations);
   EXPECT_FALSE(harness.read().chat_info().value().has_accounts);
   const User ann = harness.create_account("ann");
   EXPECT_EQ(harness.read().standing(ann.id).value(), Standing::admin);

@@ -17,7 +17,7 @@ namespace parley::chat::testing {
 
 class IntegrationFixture : public TeamFixture {
  protected:
-  explicit IntegrationFixture(FormatLimits limits = {}) : TeamFixture(limits, StateFormat::seventh) {
+  explicit IntegrationFixture(FormatLimits limits = {}) : TeamFixture(limits, StateFormat::v7_integrations) {
     bot_ = create_bot("ci-bot");
     administer<SetBotRoom>(bot_.id, room_);
   }

@@ -126,7 +126,7 @@ TEST(IntegrationsUnderRandomCommands, KeepTheirInvariantsAndReplayToTheSameState
     SCOPED_TRACE("seed " + std::to_string(seed));
     FaultVfs vfs(kVfsName);
     ChatHarness harness({}, kVfsName);
-    harness.apply(RaiseFormat{StateFormat::seventh});
+    harness.apply(RaiseFormat{StateFormat::v7_integrations});
     RandomIntegrations commands(harness, seed);
     for (int step = 1; step <= 800; ++step) {
       commands.step();

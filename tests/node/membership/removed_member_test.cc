@@ -66,7 +66,7 @@ TEST_F(RemovedMemberTest, AddDialsTheGivenAddressAndNotThatOfTheRemovedNode) {
 // proof that no member runs that release. In this test, the proof is a state format that 0.1.1 does not
 // support.
 TEST_F(RemovedMemberTest, RemovalIsListedIfTheStateFormatRulesOutTheOldestRelease) {
-  manager_->set_state_format(chat::StateFormat::teams);
+  manager_->set_state_format(chat::StateFormat::v2_rooms);
   remove(3);
   EXPECT_EQ(log_.core().configuration().removed, raft::testing::members({3}));
 }

@@ -21,14 +21,14 @@ TEST(PeerFormats, EarlierHelloOfTheSameProcessIsIgnored) {
   PeerFormats formats;
   formats.on_hello(hello_of_process(11, /*has_cluster_id=*/true));
   formats.on_hello(hello_of_process(11, /*has_cluster_id=*/false));
-  EXPECT_TRUE(formats.peers_supporting(chat::StateFormat::files).contains(kFormatsPeer));
+  EXPECT_TRUE(formats.peers_supporting(chat::StateFormat::v3_files).contains(kFormatsPeer));
 }
 
 TEST(PeerFormats, NewProcessWithoutAClusterIdIsUnknown) {
   PeerFormats formats;
   formats.on_hello(hello_of_process(11, /*has_cluster_id=*/true));
   formats.on_hello(hello_of_process(13, /*has_cluster_id=*/false));
-  EXPECT_EQ(formats.supports(kFormatsPeer, chat::StateFormat::files), std::nullopt);
+  EXPECT_EQ(formats.supports(kFormatsPeer, chat::StateFormat::v3_files), std::nullopt);
 }
 
 }  // namespace

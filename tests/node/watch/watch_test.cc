@@ -354,7 +354,7 @@ class BlockedReads final : public WatchHub::Ports {
 TEST(TypingNotices, ReachTheRecipientsAtEveryNodeThatKnowsTheMessage) {
   TestCluster cluster(3, [](ReplicaOptions& options) {
     if (options.id == base::NodeId(3)) {
-      options.newest_command = chat::newest_command_of(chat::StateFormat::fourth);
+      options.newest_command = chat::newest_command_of(chat::StateFormat::v4_rule_changes);
     }
   });
   cluster.start_all();

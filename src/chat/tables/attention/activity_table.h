@@ -31,7 +31,8 @@ struct ActivityRow {
 // The queries of this class also return obsolete items, unless their comments say otherwise.
 class ActivityTable {
  public:
-  ActivityTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::fifth) {}
+  ActivityTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v5_activity) {}
 
   [[nodiscard]] std::optional<ActivityRow> find(AccountId account, MessageId message, bool is_thread);
   // Returns the items of all accounts for one message or thread, in order of account id.

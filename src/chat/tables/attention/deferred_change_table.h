@@ -46,7 +46,7 @@ struct ItemPace {
 class DeferredChangeTable {
  public:
   DeferredChangeTable(SQLite::Database& db, const StateFormat& format)
-      : sql_(db, format, StateFormat::fifth) {}
+      : sql_(db, format, StateFormat::v5_activity) {}
   void clear_cache() { is_empty_.reset(); }
 
   [[nodiscard]] bool is_empty();  // The result is cached.

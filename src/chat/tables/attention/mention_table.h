@@ -35,7 +35,7 @@ struct StoredMentions {
 class MentionTable {
  public:
   MentionTable(SQLite::Database& db, const StateFormat& format)
-      : in_room_(db, format, StateFormat::teams), in_thread_(db, format, StateFormat::fifth) {}
+      : in_room_(db, format, StateFormat::v2_rooms), in_thread_(db, format, StateFormat::v5_activity) {}
 
   // Records that `sender` mentioned `account` in the message. For a mention of @all, pass none as `account`.
   void insert(const MessageLocation& message, AccountId account, AccountId sender);

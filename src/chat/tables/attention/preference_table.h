@@ -18,7 +18,8 @@ struct SavedRow {
 
 class PreferenceTable {
  public:
-  PreferenceTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::fifth) {}
+  PreferenceTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v5_activity) {}
 
   // Returns the defaults if the account has no preferences for the conversation.
   [[nodiscard]] ConversationPreference find(AccountId account, ConversationId conversation);

@@ -55,7 +55,7 @@ struct FollowerRow {
 class ThreadTable {
  public:
   ThreadTable(SQLite::Database& db, const StateFormat& format, std::size_t cache_limit)
-      : sql_(db, format, StateFormat::fifth), summaries_(cache_limit) {}
+      : sql_(db, format, StateFormat::v5_activity), summaries_(cache_limit) {}
   void clear_cache() { summaries_.clear(); }
 
   // Returns an empty summary if the thread has no row. Existing rows are cached.

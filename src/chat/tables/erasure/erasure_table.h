@@ -37,7 +37,8 @@ struct ErasureCandidate {
 
 class ErasureTable {
  public:
-  ErasureTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::ninth) {}
+  ErasureTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v9_logins_and_erasure) {}
   void clear_cache();
 
   // An erased account and a deleted room keep their rows in `account` and `room`, without their names,

@@ -24,7 +24,8 @@ struct ExpiryBounds {
 
 class RetentionTable {
  public:
-  RetentionTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::ninth) {}
+  RetentionTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v9_logins_and_erasure) {}
   void clear_cache() { clock_.reset(); }
 
   // The next three functions read and write a retention period, in days. A period of 0 means that messages

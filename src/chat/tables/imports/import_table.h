@@ -28,7 +28,7 @@ struct ImportLockRow {
 
 class ImportTable {
  public:
-  ImportTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::eighth) {}
+  ImportTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::v8_imports) {}
   void clear_cache();
 
   [[nodiscard]] std::optional<ImportKeyRow> find_key(const ImportScope& scope, const std::string& key);

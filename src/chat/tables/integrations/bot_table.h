@@ -28,7 +28,7 @@ struct BotTokenRow {
 class BotTable {
  public:
   BotTable(SQLite::Database& db, const StateFormat& format, std::size_t cache_limit)
-      : sql_(db, format, StateFormat::seventh), bots_(cache_limit) {}
+      : sql_(db, format, StateFormat::v7_integrations), bots_(cache_limit) {}
   void clear_cache() { bots_.clear(); }
 
   // Returns the bot's row, even if the bot is deleted. The row of a deleted bot is kept so that its messages

@@ -50,7 +50,8 @@ class DeliveryQueries {
     NotificationLevel level = NotificationLevel::unspecified;
   };
 
-  DeliveryQueries(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::seventh) {}
+  DeliveryQueries(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v7_integrations) {}
 
   // Returns the first `limit` subscriptions, in order of id.
   [[nodiscard]] std::vector<Subscriber> subscribers(std::size_t limit);

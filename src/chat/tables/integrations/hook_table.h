@@ -22,7 +22,8 @@ struct HookKeyRow {
 
 class HookTable {
  public:
-  HookTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::seventh) {}
+  HookTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v7_integrations) {}
 
   [[nodiscard]] std::optional<Hook> find(HookId id);
   // Returns the incoming hook whose token has the hash `secret`.

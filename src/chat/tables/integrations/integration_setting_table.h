@@ -15,7 +15,7 @@ namespace parley::chat {
 class IntegrationSettingTable {
  public:
   IntegrationSettingTable(SQLite::Database& db, const StateFormat& format)
-      : sql_(db, format, StateFormat::seventh) {}
+      : sql_(db, format, StateFormat::v7_integrations) {}
   void clear_cache() { cached_.reset(); }
 
   [[nodiscard]] IntegrationSettings get() { return values().settings; }

@@ -29,7 +29,8 @@ struct SendBudget {
 
 class SendBudgetTable {
  public:
-  SendBudgetTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::seventh) {}
+  SendBudgetTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v7_integrations) {}
 
   // Returns what the owner's budget would be after one more write at the cluster time `now_ms`, or nullopt if
   // that write would exceed the limit. Changes nothing: pass the result to put() once the write has

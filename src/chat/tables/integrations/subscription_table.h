@@ -17,7 +17,7 @@ namespace parley::chat {
 class SubscriptionTable {
  public:
   SubscriptionTable(SQLite::Database& db, const StateFormat& format)
-      : sql_(db, format, StateFormat::seventh) {}
+      : sql_(db, format, StateFormat::v7_integrations) {}
 
   [[nodiscard]] std::optional<PushSubscription> find(SubscriptionId id);
   [[nodiscard]] std::optional<PushSubscription> of_session(const SessionHash& session);

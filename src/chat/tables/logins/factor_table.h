@@ -22,7 +22,8 @@ struct WrongCodes {
 
 class FactorTable {
  public:
-  FactorTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::ninth) {}
+  FactorTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v9_logins_and_erasure) {}
 
   // Returns the factors in the order in which they were added.
   [[nodiscard]] std::vector<StoredFactor> of_account(AccountId account);

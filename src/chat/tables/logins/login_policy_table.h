@@ -30,7 +30,8 @@ struct ForcedEnd {
 
 class LoginPolicyTable {
  public:
-  LoginPolicyTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::ninth) {}
+  LoginPolicyTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v9_logins_and_erasure) {}
 
   // Clears the cached result of next_forced_end(). Call it after a rollback, and whenever a session is
   // opened, renewed or deleted.

@@ -16,7 +16,7 @@ namespace parley::chat {
 class LoginRateLimitTable {
  public:
   LoginRateLimitTable(SQLite::Database& db, const StateFormat& format)
-      : sql_(db, format, StateFormat::teams) {}
+      : sql_(db, format, StateFormat::v2_rooms) {}
   void clear_cache() { first_expiry_ms_.reset(); }
 
   // Records that the account has logged in from `network`. Only the latest kMaxKnownAddresses networks are

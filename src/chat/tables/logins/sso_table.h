@@ -16,7 +16,8 @@ namespace parley::chat {
 
 class SsoTable {
  public:
-  SsoTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::ninth) {}
+  SsoTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::v9_logins_and_erasure) {}
 
   [[nodiscard]] std::optional<StoredProvider> provider();
   void put_provider(Position version, const SsoProvider& provider);
