@@ -101,7 +101,9 @@ void BM_raw_file(benchmark::State& state) {
   std::uint64_t offset = 0;
   std::uint64_t entries = 0;
   for (auto _ : state) {
-    if (offset + bytes.size() > kFileBytes) offset = 0;
+    if (offset + bytes.size() > kFileBytes) {
+      offset = 0;
+    }
     parley::base::ensure((*file)->write_at(offset, bytes) && (*file)->sync_data(), "the bytes are stored");
     offset += bytes.size();
     entries += static_cast<std::uint64_t>(state.range(0));

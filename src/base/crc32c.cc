@@ -22,7 +22,9 @@ constexpr Tables make_tables() {
   Tables tables{};
   for (std::uint32_t byte = 0; byte < 256; ++byte) {
     std::uint32_t crc = byte;
-    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) != 0 ? kPolynomial : 0);
+    for (int bit = 0; bit < 8; ++bit) {
+      crc = (crc >> 1) ^ ((crc & 1) != 0 ? kPolynomial : 0);
+    }
     tables[0][byte] = crc;
   }
   for (std::size_t k = 1; k < tables.size(); ++k) {
@@ -52,8 +54,12 @@ constexpr StripeTables make_stripe_tables() {
   for (std::size_t k = 0; k < tables.size(); ++k) {
     for (std::uint32_t bit = 1; bit < 256; bit *= 2) {
       std::uint32_t state = bit << (8 * k);
-      for (std::size_t i = 0; i < kStripeBytes; ++i) state = (state >> 8) ^ kTables[0][state & 0xff];
-      for (std::uint32_t lower = 0; lower < bit; ++lower) tables[k][bit | lower] = tables[k][lower] ^ state;
+      for (std::size_t i = 0; i < kStripeBytes; ++i) {
+        state = (state >> 8) ^ kTables[0][state & 0xff];
+      }
+      for (std::uint32_t lower = 0; lower < bit; ++lower) {
+        tables[k][bit | lower] = tables[k][lower] ^ state;
+      }
     }
   }
   return tables;
@@ -64,8 +70,9 @@ constexpr StripeTables kStripeTables = make_stripe_tables();
 // Combines the CRC states of two consecutive stripes into the state after both. `second` must have been
 // computed from an initial state of zero.
 std::uint64_t join_stripes(std::uint64_t first, std::uint64_t second) {
-  for (std::size_t k = 0; k < kStripeTables.size(); ++k)
+  for (std::size_t k = 0; k < kStripeTables.size(); ++k) {
     second ^= kStripeTables[k][(first >> (8 * k)) & 0xff];
+  }
   return second;
 }
 
@@ -88,7 +95,9 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(std::string_view by
     bytes.remove_prefix(8);
   }
   auto narrow = static_cast<std::uint32_t>(state);
-  for (const char byte : bytes) narrow = _mm_crc32_u8(narrow, static_cast<unsigned char>(byte));
+  for (const char byte : bytes) {
+    narrow = _mm_crc32_u8(narrow, static_cast<unsigned char>(byte));
+  }
   return ~narrow;
 }
 #endif
@@ -100,7 +109,9 @@ std::uint32_t crc32c_portable(std::string_view bytes, std::uint32_t crc) {
   while (bytes.size() >= 8) {
     const std::uint64_t word = read_le<std::uint64_t>(bytes, 0) ^ state;
     state = 0;
-    for (std::size_t i = 0; i < 8; ++i) state ^= kTables[7 - i][(word >> (8 * i)) & 0xff];
+    for (std::size_t i = 0; i < 8; ++i) {
+      state ^= kTables[7 - i][(word >> (8 * i)) & 0xff];
+    }
     bytes.remove_prefix(8);
   }
   for (const char byte : bytes) {

@@ -69,7 +69,9 @@ std::expected<std::vector<Member>, std::string> read_removed_members(base::ByteR
   }
   std::vector<Member> removed;
   removed.reserve(count);
-  for (std::uint16_t i = 0; i < count; ++i) removed.push_back(read_member(reader));
+  for (std::uint16_t i = 0; i < count; ++i) {
+    removed.push_back(read_member(reader));
+  }
   if (reader.failed()) {
     return std::unexpected("a list of removed members ends too early");
   }
@@ -85,8 +87,12 @@ std::string encode(const Configuration& configuration) {
                                            (configuration.removed.empty() ? 0 : kHasRemovedMembers)));
   const std::vector<Member>* const lists[] = {&configuration.voters, &configuration.outgoing_voters,
                                               &configuration.learners, &configuration.next_learners};
-  for (const auto* list : lists) append_count(out, *list);
-  for (const auto* list : lists) append_members(out, *list);
+  for (const auto* list : lists) {
+    append_count(out, *list);
+  }
+  for (const auto* list : lists) {
+    append_members(out, *list);
+  }
   if (!configuration.removed.empty()) {
     append_count(out, configuration.removed);
     append_members(out, configuration.removed);
@@ -100,7 +106,9 @@ std::string encode(const BootstrapRecord& record) {
   std::string out;
   append_le(out, kBootstrapLayout);
   append_le(out, static_cast<std::uint8_t>(record.state_seed.size()));
-  for (const std::uint8_t byte : record.cluster_id.bytes) append_le(out, byte);
+  for (const std::uint8_t byte : record.cluster_id.bytes) {
+    append_le(out, byte);
+  }
   out += record.state_seed;
   out += encode(record.configuration);
   return out;
@@ -159,7 +167,9 @@ std::expected<BootstrapRecord, std::string> decode_founding(std::string_view byt
     return std::unexpected("the bootstrap entry's state seed is longer than the format allows");
   }
   BootstrapRecord record;
-  for (std::uint8_t& byte : record.cluster_id.bytes) byte = reader.take<std::uint8_t>();
+  for (std::uint8_t& byte : record.cluster_id.bytes) {
+    byte = reader.take<std::uint8_t>();
+  }
   record.state_seed = reader.take_bytes(state_seed_bytes);
   if (reader.failed()) {
     return std::unexpected("the bootstrap entry's header is truncated");
@@ -176,16 +186,22 @@ std::expected<std::optional<Configuration>, std::string> configuration_of(const 
   Configuration configuration;
   if (entry.kind == EntryKind::founding) {
     auto record = decode_founding(entry.data.view());
-    if (!record) return std::unexpected(record.error());
+    if (!record) {
+      return std::unexpected(record.error());
+    }
     configuration = std::move(record->configuration);
   } else if (entry.kind == EntryKind::configuration) {
     auto decoded = decode_configuration(entry.data.view());
-    if (!decoded) return std::unexpected(decoded.error());
+    if (!decoded) {
+      return std::unexpected(decoded.error());
+    }
     configuration = std::move(*decoded);
   } else {
     return std::nullopt;
   }
-  if (auto valid = validate(configuration); !valid) return std::unexpected(valid.error());
+  if (auto valid = validate(configuration); !valid) {
+    return std::unexpected(valid.error());
+  }
   return configuration;
 }
 

@@ -9,9 +9,12 @@
 
 namespace parley::raft {
 bool says_it_all(const Message& later, const Message& earlier) {
-  if (later.to != earlier.to || later.term != earlier.term) return false;
-  if (const auto* heartbeat = std::get_if<HeartbeatResponse>(&later.body))
+  if (later.to != earlier.to || later.term != earlier.term) {
+    return false;
+  }
+  if (const auto* heartbeat = std::get_if<HeartbeatResponse>(&later.body)) {
     return later.body == earlier.body && heartbeat->round == 0;
+  }
   const auto* later_response = std::get_if<AppendResponse>(&later.body);
   const auto* earlier_response = std::get_if<AppendResponse>(&earlier.body);
   return later_response != nullptr && earlier_response != nullptr && !later_response->rejected &&
@@ -25,7 +28,9 @@ std::uint64_t Durability::start_batch(Index last) {
 }
 
 void Durability::truncate_from(Index index) {
-  for (Batch& batch : in_flight_) batch.last = std::min(batch.last, previous_index(index));
+  for (Batch& batch : in_flight_) {
+    batch.last = std::min(batch.last, previous_index(index));
+  }
 }
 
 std::optional<Index> Durability::finish_batch(std::uint64_t number) {
@@ -51,7 +56,9 @@ void Durability::hold(Message message, bool needs_batch) {
 std::vector<Message> Durability::release() {
   std::vector<Message> released;
   while (!held_.empty() && held_.front().batch <= finished_batch_) {
-    if (!released.empty() && says_it_all(held_.front().message, released.back())) released.pop_back();
+    if (!released.empty() && says_it_all(held_.front().message, released.back())) {
+      released.pop_back();
+    }
     released.push_back(std::move(held_.front().message));
     held_.pop_front();
   }

@@ -35,8 +35,12 @@ Log::Log(RecoveredLog recovered)
 Term Log::last_term() const { return terms_.empty() ? compaction_.term : terms_.back().term; }
 
 std::optional<Term> Log::term_at(Index index) const {
-  if (index == compaction_.index) return compaction_.term;
-  if (index < compaction_.index || index > last_) return std::nullopt;
+  if (index == compaction_.index) {
+    return compaction_.term;
+  }
+  if (index < compaction_.index || index > last_) {
+    return std::nullopt;
+  }
   const auto after = std::ranges::upper_bound(terms_, index, std::ranges::less{}, &TermRun::first);
   base::ensure(after != terms_.begin(), "the term runs must cover the log");
   return std::prev(after)->term;
@@ -49,8 +53,12 @@ bool Log::is_up_to_date(Index other_last, Term other_last_term) const {
 Index Log::last_with_term_at_most(Index from, Term term) const {
   Index end = std::min(from, last_);
   for (auto run = terms_.rbegin(); run != terms_.rend(); ++run) {
-    if (run->first > end) continue;
-    if (run->term <= term) return end;
+    if (run->first > end) {
+      continue;
+    }
+    if (run->term <= term) {
+      return end;
+    }
     end = previous_index(run->first);
   }
   return std::max(std::min(end, last_), compaction_.index);
@@ -73,7 +81,9 @@ void Log::truncate_from(Index index) {
     cached_bytes_ -= entry_size_bytes(cache_.back());
     cache_.pop_back();
   }
-  while (!terms_.empty() && terms_.back().first >= index) terms_.pop_back();
+  while (!terms_.empty() && terms_.back().first >= index) {
+    terms_.pop_back();
+  }
   last_ = std::min(last_, previous_index(index));
   handed_ = std::min(handed_, last_);
   stored_ = std::min(stored_, last_);
@@ -81,21 +91,29 @@ void Log::truncate_from(Index index) {
 
 const Entry* Log::cached(Index index) const {
   const Index first = first_cached();
-  if (index < first || index > last_) return nullptr;
+  if (index < first || index > last_) {
+    return nullptr;
+  }
   return &cache_[index.value() - first.value()];
 }
 
 std::vector<Entry> Log::slice(Index first, Index last, std::size_t max_entries,
                               std::size_t max_size_bytes) const {
   std::vector<Entry> entries;
-  if (first > last || cached(first) == nullptr) return entries;
+  if (first > last || cached(first) == nullptr) {
+    return entries;
+  }
   entries.reserve(std::min<std::size_t>(last.value() - first.value() + 1, max_entries));
   std::size_t size_bytes = 0;
   for (Index at = first; at <= last && entries.size() < max_entries; at = at.next()) {
     const Entry* entry = cached(at);
-    if (entry == nullptr) break;
+    if (entry == nullptr) {
+      break;
+    }
     size_bytes += entry_size_bytes(*entry);
-    if (!entries.empty() && size_bytes > max_size_bytes) break;
+    if (!entries.empty() && size_bytes > max_size_bytes) {
+      break;
+    }
     entries.push_back(*entry);
   }
   return entries;
@@ -127,7 +145,9 @@ void Log::trim_cache(Index needed_after, std::size_t max_cached_bytes) {
 }
 
 void Log::compact(const CompactionPoint& point) {
-  if (point.index <= compaction_.index) return;
+  if (point.index <= compaction_.index) {
+    return;
+  }
   base::ensure(point.index <= stored_, "only stored entries may be compacted");
   base::ensure(matches(point.index, point.term), "a compaction point must match an entry of this log");
   while (!cache_.empty() && cache_.front().index <= point.index) {

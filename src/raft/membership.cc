@@ -19,7 +19,9 @@ bool contains_id(const std::vector<Member>& members, NodeId id) {
 }
 
 std::expected<void, std::string> validate_list(const std::vector<Member>& members, std::string_view name) {
-  if (members.size() > kMaxMembers) return std::unexpected(std::string(name) + ": too many members");
+  if (members.size() > kMaxMembers) {
+    return std::unexpected(std::string(name) + ": too many members");
+  }
   for (std::size_t i = 0; i < members.size(); ++i) {
     if (members[i].id.is_none() || members[i].incarnation.is_none()) {
       return std::unexpected(std::string(name) + ": id and incarnation must not be 0");
@@ -72,18 +74,24 @@ std::vector<Member> all_members(const Configuration& configuration) {
 }
 
 std::expected<void, std::string> validate(const Configuration& configuration) {
-  if (configuration.voters.empty()) return std::unexpected("configuration: no voters");
+  if (configuration.voters.empty()) {
+    return std::unexpected("configuration: no voters");
+  }
   for (const auto& [list, name] : {std::pair{&configuration.voters, "voters"},
                                    std::pair{&configuration.outgoing_voters, "outgoing_voters"},
                                    std::pair{&configuration.learners, "learners"},
                                    std::pair{&configuration.next_learners, "next_learners"}}) {
-    if (auto valid = validate_list(*list, name); !valid) return valid;
+    if (auto valid = validate_list(*list, name); !valid) {
+      return valid;
+    }
   }
-  if (configuration.removed.size() > kMaxRemoved)
+  if (configuration.removed.size() > kMaxRemoved) {
     return std::unexpected("configuration: too many removed members");
+  }
   for (const Member& learner : configuration.learners) {
-    if (contains_id(configuration.voters, learner.id))
+    if (contains_id(configuration.voters, learner.id)) {
       return std::unexpected("configuration: a learner that is a voter");
+    }
     if (contains(configuration.outgoing_voters, learner)) {
       return std::unexpected("configuration: a learner that still votes in the outgoing half");
     }
@@ -104,7 +112,9 @@ std::expected<Configuration, std::string> next_configuration(const Configuration
   if (is_joint(target) || !target.next_learners.empty()) {
     return std::unexpected("the target of a change must not be joint");
   }
-  if (auto valid = validate(target); !valid) return std::unexpected(valid.error());
+  if (auto valid = validate(target); !valid) {
+    return std::unexpected(valid.error());
+  }
   if (is_joint(current)) {
     Configuration final = leave_joint(current);
     if (target.voters != final.voters || target.learners != final.learners) {
@@ -114,14 +124,20 @@ std::expected<Configuration, std::string> next_configuration(const Configuration
   }
   Configuration next = target;
   next.leaves_joint_by_itself = false;
-  if (next == current) return std::unexpected("the configuration would stay the same");
-  if (target.leaves_joint_by_itself && voters_changed(current, target) <= 1) return next;
+  if (next == current) {
+    return std::unexpected("the configuration would stay the same");
+  }
+  if (target.leaves_joint_by_itself && voters_changed(current, target) <= 1) {
+    return next;
+  }
   return enter_joint(current, target);
 }
 
 void remember_removed(const Configuration& current, Configuration& next) {
   for (const Member& member : all_members(current)) {
-    if (!is_member(next, member) && !contains(next.removed, member)) next.removed.push_back(member);
+    if (!is_member(next, member) && !contains(next.removed, member)) {
+      next.removed.push_back(member);
+    }
   }
   std::erase_if(next.removed, [&](const Member& member) {
     return contains(next.voters, member) || contains(next.learners, member);
@@ -167,7 +183,9 @@ bool Membership::may_vote(const Member& member, Index commit) const {
 }
 
 bool Membership::has_removal_of(const Member& member, Index commit) const {
-  if (is_member(as_of(commit), member) || is_member(current(), member)) return false;
+  if (is_member(as_of(commit), member) || is_member(current(), member)) {
+    return false;
+  }
   return is_member(base_, member) || std::ranges::any_of(in_log_, [&](const ConfigurationAt& at) {
            return at.index <= commit && is_member(at.configuration, member);
          });
@@ -179,7 +197,9 @@ void Membership::append(Index index, Configuration configuration) {
 }
 
 void Membership::truncate_from(Index index) {
-  while (!in_log_.empty() && in_log_.back().index >= index) in_log_.pop_back();
+  while (!in_log_.empty() && in_log_.back().index >= index) {
+    in_log_.pop_back();
+  }
 }
 
 void Membership::compact(const CompactionPoint& point) {

@@ -53,18 +53,24 @@ bool Progress::acknowledge(Index index) {
   match = std::max(match, index);
   next = std::max(next, match.next());
   window.free_up_to(match);
-  if (has_advanced) awaited_round = 0;
+  if (has_advanced) {
+    awaited_round = 0;
+  }
   return has_advanced;
 }
 
 bool Progress::reject(Index rejected_prev, Index next_try) {
-  if (rejected_prev <= match) return false;
+  if (rejected_prev <= match) {
+    return false;
+  }
   sent_commit = std::min(sent_commit, match);  // The peer ignored the commit index of the rejected append.
   if (state == ProgressState::replicate) {
     become_probe(match.next());
     return true;
   }
-  if (rejected_prev != previous_index(next)) return false;
+  if (rejected_prev != previous_index(next)) {
+    return false;
+  }
   next = std::max(std::min(rejected_prev, next_try), match.next());
   probe_sent = false;
   awaited_round = 0;
@@ -74,11 +80,15 @@ bool Progress::reject(Index rejected_prev, Index next_try) {
 void Progress::heartbeat_leaves(std::uint64_t round) {
   const bool has_unacknowledged =
       state == ProgressState::replicate ? match.next() < next : probe_sent || offered;
-  if (has_unacknowledged && awaited_round == 0) awaited_round = round;
+  if (has_unacknowledged && awaited_round == 0) {
+    awaited_round = round;
+  }
 }
 
 void Progress::heartbeat_answered(std::uint64_t round) {
-  if (awaited_round == 0 || round < awaited_round) return;
+  if (awaited_round == 0 || round < awaited_round) {
+    return;
+  }
   awaited_round = 0;
   switch (state) {
     case ProgressState::probe:

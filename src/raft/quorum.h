@@ -41,7 +41,9 @@ template <class ValueOf>
   reached.reserve(std::max(configuration.voters.size(), configuration.outgoing_voters.size()));
   const auto half = [&](const std::vector<Member>& voters) {
     reached.clear();
-    for (const Member& voter : voters) reached.push_back(std::invoke(value_of, voter));
+    for (const Member& voter : voters) {
+      reached.push_back(std::invoke(value_of, voter));
+    }
     return majority_value(reached);
   };
   return std::min(half(configuration.voters), half(configuration.outgoing_voters));

@@ -12,7 +12,9 @@ void LeaderReads::add_local(std::uint64_t read_id) {
 }
 
 void LeaderReads::add_remote(const RemoteRead& read) {
-  if (std::ranges::find(waiting_.remote, read) != waiting_.remote.end()) return;
+  if (std::ranges::find(waiting_.remote, read) != waiting_.remote.end()) {
+    return;
+  }
   waiting_.remote.push_back(read);
   ++pending_;
 }
@@ -22,7 +24,9 @@ bool LeaderReads::wants_round() const {
 }
 
 void LeaderReads::start_round(std::uint64_t round, Index commit) {
-  if (waiting_.local.empty() && waiting_.remote.empty()) return;
+  if (waiting_.local.empty() && waiting_.remote.empty()) {
+    return;
+  }
   waiting_.round = round;
   waiting_.index = commit;
   rounds_.push_back(std::exchange(waiting_, {}));
@@ -53,7 +57,9 @@ void FollowerReads::start_request(std::uint64_t wire_id, std::uint64_t now) {
 }
 
 std::vector<std::uint64_t> FollowerReads::answered(std::uint64_t wire_id) {
-  if (!in_flight_ || in_flight_->wire_id != wire_id) return {};
+  if (!in_flight_ || in_flight_->wire_id != wire_id) {
+    return {};
+  }
   std::vector<std::uint64_t> reads = std::move(in_flight_->reads);
   in_flight_.reset();
   return reads;
@@ -61,7 +67,9 @@ std::vector<std::uint64_t> FollowerReads::answered(std::uint64_t wire_id) {
 
 std::vector<std::uint64_t> FollowerReads::fail_all() {
   std::vector<std::uint64_t> failed = std::exchange(waiting_, {});
-  if (in_flight_) failed.insert(failed.end(), in_flight_->reads.begin(), in_flight_->reads.end());
+  if (in_flight_) {
+    failed.insert(failed.end(), in_flight_->reads.begin(), in_flight_->reads.end());
+  }
   in_flight_.reset();
   return failed;
 }

@@ -71,12 +71,16 @@ int DirectWriter::write_buffer(std::uint64_t at, std::size_t size_bytes) {
     const ::ssize_t written =
         ::pwrite(descriptor_.fd(), buffer() + done, size_bytes - done, static_cast<::off_t>(at + done));
     if (written < 0) {
-      if (errno == EINTR) continue;
+      if (errno == EINTR) {
+        continue;
+      }
       return errno;
     }
     // After a short write, continue at a block boundary, as O_DIRECT requires.
     done += static_cast<std::size_t>(written) / kBlockBytes * kBlockBytes;
-    if (written == 0) return EIO;
+    if (written == 0) {
+      return EIO;
+    }
   }
   return 0;
 }

@@ -10,9 +10,13 @@ namespace parley::wal {
 namespace {
 
 std::string parent_folder(std::string_view folder) {
-  while (folder.size() > 1 && folder.ends_with('/')) folder.remove_suffix(1);
+  while (folder.size() > 1 && folder.ends_with('/')) {
+    folder.remove_suffix(1);
+  }
   const std::size_t slash = folder.find_last_of('/');
-  if (slash == std::string_view::npos) return ".";
+  if (slash == std::string_view::npos) {
+    return ".";
+  }
   return std::string(slash == 0 ? "/" : folder.substr(0, slash));
 }
 

@@ -31,8 +31,12 @@ std::string NewerFormat::describe() const {
 }
 
 std::string OpenError::describe() const {
-  if (damage) return damage->describe();
-  if (newer) return newer->describe();
+  if (damage) {
+    return damage->describe();
+  }
+  if (newer) {
+    return newer->describe();
+  }
   return disk ? disk->describe() : std::string("no error");
 }
 

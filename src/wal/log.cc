@@ -174,15 +174,21 @@ void Log::State::add_compaction(const raft::CompactionPoint& point) {
 }
 
 raft::Index Log::State::last() const {
-  if (!entries.empty()) return entries.back().index;
+  if (!entries.empty()) {
+    return entries.back().index;
+  }
   return compaction && compaction->resets_log ? compaction->point.index : index.last();
 }
 
 std::optional<raft::Term> Log::State::term_at(raft::Index at) const {
   for (const EntryLocation& entry : std::views::reverse(entries)) {
-    if (entry.index == at) return entry.term;
+    if (entry.index == at) {
+      return entry.term;
+    }
   }
-  if (at == compaction_point().index) return compaction_point().term;
+  if (at == compaction_point().index) {
+    return compaction_point().term;
+  }
   return compaction && compaction->resets_log ? std::nullopt : index.term_at(at);
 }
 
@@ -201,25 +207,35 @@ void Log::State::add_entry(const raft::Entry& entry) {
 }
 
 DiskResult<void> Log::State::seal() {
-  if (ends_with_seal && (!pending_peer_positions || *pending_peer_positions == index.peer_positions()))
+  if (ends_with_seal && (!pending_peer_positions || *pending_peer_positions == index.peer_positions())) {
     return {};
+  }
   begin_batch();
   is_seal = true;
   return store_batch(BatchKind::votes);
 }
 
 DiskResult<void> Log::State::store_batch(BatchKind kind) {
-  if (error) return std::unexpected(*error);
-  if (pending_peer_positions && *pending_peer_positions == index.peer_positions())
+  if (error) {
+    return std::unexpected(*error);
+  }
+  if (pending_peer_positions && *pending_peer_positions == index.peer_positions()) {
     pending_peer_positions.reset();
+  }
   // The peers' durable positions (rule 14) are added only to seals and to batches with entries. A batch with
   // only a vote or a compaction must stay small, because on a full disk it has to fit in the reserved space
   // at the end of the segment (see BatchKind).
   batch_has_peer_positions = pending_peer_positions && (is_seal || !entries.empty());
-  if (batch_has_peer_positions) batch.add(RecordType::peer_positions, encode(*pending_peer_positions));
-  if (is_seal) batch.add(RecordType::seal, {});
+  if (batch_has_peer_positions) {
+    batch.add(RecordType::peer_positions, encode(*pending_peer_positions));
+  }
+  if (is_seal) {
+    batch.add(RecordType::seal, {});
+  }
   if (auto written = write_batch(kind); !written) {
-    if (!written.error().is_transient()) error = written.error();
+    if (!written.error().is_transient()) {
+      error = written.error();
+    }
     return written;
   }
   publish_batch();
@@ -242,8 +258,9 @@ DiskResult<void> Log::State::write_batch(BatchKind kind) {
   }
   if (!batch_fits(kind) || (needs_new_segment && !is_segment_empty)) {
     if (auto next = is_segment_empty ? switch_to_segment(current.header.number) : move_to_next_segment();
-        !next)
+        !next) {
       return next;
+    }
   }
   return write_at_end(batch.finish(current.header.salt, end_bytes, next_batch_number));
 }
@@ -261,7 +278,9 @@ DiskResult<void> Log::State::write_at_end(std::string_view bytes) {
     bytes = padded;
   }
   failed_write_bytes = bytes.size();
-  if (auto written = current.file->write_synced(end_bytes, bytes); !written) return written;
+  if (auto written = current.file->write_synced(end_bytes, bytes); !written) {
+    return written;
+  }
   failed_write_bytes = 0;
   ++syncs;
   return {};
@@ -272,18 +291,26 @@ DiskResult<void> Log::State::write_at_end(std::string_view bytes) {
 // knows that a later segment is missing.
 DiskResult<void> Log::State::move_to_next_segment() {
   const std::uint64_t number = current.header.number + 1;
-  if (auto ready = allocator.ensure_created(number + 1); !ready) return ready;
+  if (auto ready = allocator.ensure_created(number + 1); !ready) {
+    return ready;
+  }
   // Erase what a failed write has left. Recovery would report it as damage once a later segment has batches.
   if (failed_write_bytes > 0) {
-    if (auto wiped = write_at_end({}); !wiped) return wiped;
+    if (auto wiped = write_at_end({}); !wiped) {
+      return wiped;
+    }
   }
   return switch_to_segment(number);
 }
 
 DiskResult<void> Log::State::switch_to_segment(std::uint64_t number) {
   auto segment = allocator.take(number, segment_size_for(batch.size_bytes()));
-  if (!segment) return std::unexpected(segment.error());
-  if (current.file) current.file->finish_writing();
+  if (!segment) {
+    return std::unexpected(segment.error());
+  }
+  if (current.file) {
+    current.file->finish_writing();
+  }
   current = std::move(*segment);
   end_bytes = kSegmentHeaderBytes;
   failed_write_bytes = 0;
@@ -296,8 +323,9 @@ void Log::State::publish_batch() {
   // Once a segment has its first batch, preallocate the next two. If this happened before the batch was
   // stored, a crash could leave a new log with three segments and no batch. Recovery reports such a log as
   // damaged.
-  if (segments.try_emplace(current.header.number, current).second)
+  if (segments.try_emplace(current.header.number, current).second) {
     allocator.request_up_to(current.header.number + 2);
+  }
   bool is_valid = !hard_state || index.set_hard_state(*hard_state).has_value();
   if (compaction) {
     const bool is_first = index.compaction().index.is_none();
@@ -306,7 +334,9 @@ void Log::State::publish_batch() {
     allocator.set_version(version());
     // After the first compaction, create one extra segment right away. Its header has the new version, which
     // stops older releases of Parley from opening the compacted log.
-    if (is_first) allocator.request_up_to(current.header.number + 3);
+    if (is_first) {
+      allocator.request_up_to(current.header.number + 3);
+    }
   }
   for (EntryLocation& entry : entries) {
     entry.segment = current.header.number;
@@ -334,10 +364,14 @@ void Log::State::publish_batch() {
 // - Recovery never finds an overwritten entry without the entry that replaced it. The overwritten entry stays
 //   on disk, but its replacement is in the same segment or in a newer one.
 DiskResult<bool> Log::State::delete_compacted_segment() {
-  if (auto synced = sync_deletion(); !synced) return std::unexpected(synced.error());
+  if (auto synced = sync_deletion(); !synced) {
+    return std::unexpected(synced.error());
+  }
   const std::uint64_t number = segments.begin()->first;
   const auto oldest = index.oldest_segment();
-  if (deletion_is_unsynced || number >= compaction_segment || (oldest && *oldest <= number)) return false;
+  if (deletion_is_unsynced || number >= compaction_segment || (oldest && *oldest <= number)) {
+    return false;
+  }
   if (auto removed = files.remove(folder + "/" + segment_file_name(number)); !removed) {
     return removed.error().is_transient() ? DiskResult<bool>(false) : std::unexpected(removed.error());
   }
@@ -349,24 +383,36 @@ DiskResult<bool> Log::State::delete_compacted_segment() {
     deleted_segment = segments.extract(number);
   }
   deletion_is_unsynced = true;
-  if (auto synced = sync_deletion(); !synced) return std::unexpected(synced.error());
+  if (auto synced = sync_deletion(); !synced) {
+    return std::unexpected(synced.error());
+  }
   return !deletion_is_unsynced;
 }
 
 DiskResult<void> Log::State::sync_deletion() {
-  if (!deletion_is_unsynced) return {};
+  if (!deletion_is_unsynced) {
+    return {};
+  }
   auto synced = files.sync_folder(folder);
   deletion_is_unsynced = !synced;
-  if (!synced && synced.error().is_transient()) return {};
+  if (!synced && synced.error().is_transient()) {
+    return {};
+  }
   return synced;
 }
 
 std::expected<Log::Opened, OpenError> Log::open(FileSystem& files, std::string folder, Options options) {
-  if (auto created = make_durable_folder(files, folder); !created) return disk_failed(created.error());
+  if (auto created = make_durable_folder(files, folder); !created) {
+    return disk_failed(created.error());
+  }
   auto lock = files.lock_folder(folder);
-  if (!lock) return disk_failed(lock.error());
+  if (!lock) {
+    return disk_failed(lock.error());
+  }
   auto recovery = recover(files, folder, options);
-  if (!recovery) return std::unexpected(recovery.error());
+  if (!recovery) {
+    return std::unexpected(recovery.error());
+  }
 
   Recovered recovered{.is_new = !recovery->has_value()};
   std::uint64_t last_segment_number = 0;
@@ -385,7 +431,9 @@ std::expected<Log::Opened, OpenError> Log::open(FileSystem& files, std::string f
   auto state =
       std::make_unique<State>(files, std::move(folder), options, std::move(*lock), recovered.incarnation,
                               last_segment_number + 1, std::move(found.index));
-  for (Segment& segment : found.unused) state->allocator.adopt(std::move(segment));
+  for (Segment& segment : found.unused) {
+    state->allocator.adopt(std::move(segment));
+  }
   if (!found.used.empty()) {
     state->current = found.used.rbegin()->second;
     state->end_bytes = found.end_bytes;
@@ -395,7 +443,9 @@ std::expected<Log::Opened, OpenError> Log::open(FileSystem& files, std::string f
   state->ends_with_seal = found.ends_with_seal;
   state->segments = std::move(found.used);
   if (state->segments.empty()) {
-    if (auto sealed = state->seal(); !sealed) return disk_failed(sealed.error());
+    if (auto sealed = state->seal(); !sealed) {
+      return disk_failed(sealed.error());
+    }
   }
   state->allocator.request_up_to(state->current.header.number + 2);
   recovered.log = std::move(found.log);
@@ -416,7 +466,9 @@ DiskResult<void> Log::append_all(std::span<const raft::StorageBatch> batches) {
     const auto next = std::ranges::find_if(
         batches.subspan(1), [](const raft::StorageBatch& batch) { return batch.installed.has_value(); });
     const auto count = static_cast<std::size_t>(next - batches.subspan(1).begin()) + 1;
-    if (auto stored = state_->append(batches.first(count)); !stored) return stored;
+    if (auto stored = state_->append(batches.first(count)); !stored) {
+      return stored;
+    }
     batches = batches.subspan(count);
   }
   return {};
@@ -426,17 +478,29 @@ DiskResult<void> Log::append_all(std::span<const raft::StorageBatch> batches) {
 // separate within that write, because recovery relies on each on-disk batch being synced before the next one
 // is written. Only the first of `batches` may install a snapshot.
 DiskResult<void> Log::State::append(std::span<const raft::StorageBatch> batches) {
-  if (error) return std::unexpected(*error);
+  if (error) {
+    return std::unexpected(*error);
+  }
   begin_batch();
   for (const raft::StorageBatch& storage_batch : batches) {
-    if (storage_batch.hard_state) add_hard_state(*storage_batch.hard_state);
+    if (storage_batch.hard_state) {
+      add_hard_state(*storage_batch.hard_state);
+    }
   }
-  if (hard_state) batch.add(RecordType::hard_state, encode(*hard_state));
-  if (batches.front().installed) add_compaction(*batches.front().installed);
+  if (hard_state) {
+    batch.add(RecordType::hard_state, encode(*hard_state));
+  }
+  if (batches.front().installed) {
+    add_compaction(*batches.front().installed);
+  }
   for (const raft::StorageBatch& storage_batch : batches) {
-    for (const raft::Entry& entry : storage_batch.entries) add_entry(entry);
+    for (const raft::Entry& entry : storage_batch.entries) {
+      add_entry(entry);
+    }
   }
-  if (batch.empty()) return {};
+  if (batch.empty()) {
+    return {};
+  }
   return store_batch(!entries.empty() ? BatchKind::entries
                      : compaction     ? BatchKind::compaction
                                       : BatchKind::votes);
@@ -445,8 +509,12 @@ DiskResult<void> Log::State::append(std::span<const raft::StorageBatch> batches)
 DiskResult<void> Log::seal() { return state_->seal(); }
 
 DiskResult<void> Log::compact(const raft::CompactionPoint& point) {
-  if (state_->error) return std::unexpected(*state_->error);
-  if (point == state_->index.compaction()) return {};
+  if (state_->error) {
+    return std::unexpected(*state_->error);
+  }
+  if (point == state_->index.compaction()) {
+    return {};
+  }
   state_->begin_batch();
   state_->add_compaction(point);
   return state_->store_batch(BatchKind::compaction);
@@ -458,14 +526,20 @@ DiskResult<void> Log::start_new_segment() {
   state_->is_seal = true;
   // The segment that holds the newest compaction record is never deleted. Repeat that record in the new
   // segment, so that the segment which holds it now can be deleted.
-  if (const auto& point = state_->index.compaction(); !point.index.is_none()) state_->add_compaction(point);
+  if (const auto& point = state_->index.compaction(); !point.index.is_none()) {
+    state_->add_compaction(point);
+  }
   return state_->store_batch(BatchKind::votes);
 }
 
 DiskResult<bool> Log::delete_compacted_segment() {
-  if (state_->error) return std::unexpected(*state_->error);
+  if (state_->error) {
+    return std::unexpected(*state_->error);
+  }
   auto deleted = state_->delete_compacted_segment();
-  if (!deleted) state_->error = deleted.error();
+  if (!deleted) {
+    state_->error = deleted.error();
+  }
   return deleted;
 }
 
@@ -481,27 +555,40 @@ DiskResult<std::vector<raft::Entry>> Log::read(raft::Index first, std::size_t ma
   {
     const std::scoped_lock guard(state_->mutex);
     extents = state_->index.locate(first, max_size_bytes);
-    for (const Extent& extent : extents) segments.push_back(state_->segments.at(extent.segment));
+    for (const Extent& extent : extents) {
+      segments.push_back(state_->segments.at(extent.segment));
+    }
   }
   std::vector<raft::Entry> entries;
   std::size_t size_bytes = 0;
   for (std::size_t i = 0; i < extents.size(); ++i) {
     const Extent& extent = extents[i];
     const auto bytes = segments[i].file->read_at(extent.offset_bytes, extent.end_bytes - extent.offset_bytes);
-    if (!bytes) return std::unexpected(bytes.error());
+    if (!bytes) {
+      return std::unexpected(bytes.error());
+    }
     std::uint64_t at = 0;
     for (raft::Index next = extent.first; next <= extent.last;) {
       const auto record = read_record(*bytes, at, segments[i].header.salt, extent.offset_bytes);
-      if (!record) return std::unexpected(state_->damaged_record_error(extent.segment));
-      at = record->end_bytes;
-      if (record->type != RecordType::entry) continue;
-      auto entry = decode_entry(*record);
-      if (!entry || entry->index != next)
+      if (!record) {
         return std::unexpected(state_->damaged_record_error(extent.segment));
+      }
+      at = record->end_bytes;
+      if (record->type != RecordType::entry) {
+        continue;
+      }
+      auto entry = decode_entry(*record);
+      if (!entry || entry->index != next) {
+        return std::unexpected(state_->damaged_record_error(extent.segment));
+      }
       next = next.next();
-      if (entry->index < first) continue;
+      if (entry->index < first) {
+        continue;
+      }
       size_bytes += entry->data.size_bytes();
-      if (!entries.empty() && size_bytes > max_size_bytes) return entries;
+      if (!entries.empty() && size_bytes > max_size_bytes) {
+        return entries;
+      }
       entries.push_back(std::move(*entry));
     }
   }
@@ -513,7 +600,9 @@ raft::Index Log::last_before_newest(std::uint64_t size_bytes) const {
   std::uint64_t newest_bytes = 0;
   for (const auto& [number, segment] : std::views::reverse(state_->segments)) {
     newest_bytes += segment.header.size_bytes;
-    if (newest_bytes >= size_bytes) return state_->index.last_before(number);
+    if (newest_bytes >= size_bytes) {
+      return state_->index.last_before(number);
+    }
   }
   return {};
 }

@@ -48,7 +48,9 @@ LogIndex::UpdateResult LogIndex::add_entry(const EntryLocation& entry) {
   if (term_before && entry.term < *term_before) {
     return invalid("an entry has a lower term than the previous entry");
   }
-  if (overwrites) drop_from(entry.index);
+  if (overwrites) {
+    drop_from(entry.index);
+  }
   if (terms_.empty() || terms_.back().term != entry.term) {
     terms_.push_back({.first = entry.index, .term = entry.term});
   }
@@ -74,11 +76,15 @@ LogIndex::UpdateResult LogIndex::add_entry(const EntryLocation& entry) {
 }
 
 void LogIndex::drop_from(raft::Index index) {
-  while (!extents_.empty() && extents_.back().first >= index) extents_.pop_back();
+  while (!extents_.empty() && extents_.back().first >= index) {
+    extents_.pop_back();
+  }
   if (!extents_.empty() && extents_.back().last >= index) {
     extents_.back().last = raft::Index(index.value() - 1);
   }
-  while (!terms_.empty() && terms_.back().first >= index) terms_.pop_back();
+  while (!terms_.empty() && terms_.back().first >= index) {
+    terms_.pop_back();
+  }
 }
 
 LogIndex::UpdateResult LogIndex::compact(const Compaction& compaction) {
@@ -97,14 +103,18 @@ LogIndex::UpdateResult LogIndex::compact(const Compaction& compaction) {
     if (point.index > last_ || (term && *term != point.term)) {
       return invalid("the compaction point does not match any entry of the log");
     }
-    while (!extents_.empty() && extents_.front().last <= point.index) extents_.pop_front();
+    while (!extents_.empty() && extents_.front().last <= point.index) {
+      extents_.pop_front();
+    }
     // Drop the terms of the compacted entries. `terms_` has one element for each run of entries with the same
     // term, and the first remaining run now starts right after the compaction point.
     const auto next = std::ranges::upper_bound(terms_, point.index.next(), {}, &raft::TermRun::first);
     if (next != terms_.begin()) {
       const auto kept = point.index < last_ ? std::prev(next) : next;
       terms_.erase(terms_.begin(), kept);
-      if (!terms_.empty()) terms_.front().first = std::max(terms_.front().first, point.index.next());
+      if (!terms_.empty()) {
+        terms_.front().first = std::max(terms_.front().first, point.index.next());
+      }
     }
   }
   compaction_ = point;
@@ -112,11 +122,19 @@ LogIndex::UpdateResult LogIndex::compact(const Compaction& compaction) {
 }
 
 std::optional<raft::Term> LogIndex::term_at(raft::Index index) const {
-  if (index == compaction_.index) return compaction_.term;
-  if (index == last_) return last_term_;
-  if (index > last_ || index < compaction_.index) return std::nullopt;
+  if (index == compaction_.index) {
+    return compaction_.term;
+  }
+  if (index == last_) {
+    return last_term_;
+  }
+  if (index > last_ || index < compaction_.index) {
+    return std::nullopt;
+  }
   const auto after = std::ranges::upper_bound(terms_, index, {}, &raft::TermRun::first);
-  if (after == terms_.begin()) return std::nullopt;
+  if (after == terms_.begin()) {
+    return std::nullopt;
+  }
   return std::prev(after)->term;
 }
 
@@ -137,7 +155,9 @@ std::optional<raft::Index> LogIndex::first_missing_entry() const {
 }
 
 std::optional<std::uint64_t> LogIndex::oldest_segment() const {
-  if (extents_.empty()) return std::nullopt;
+  if (extents_.empty()) {
+    return std::nullopt;
+  }
   return extents_.front().segment;
 }
 
@@ -148,13 +168,17 @@ raft::Index LogIndex::last_before(std::uint64_t segment) const {
 
 std::vector<Extent> LogIndex::locate(raft::Index first, std::size_t max_size_bytes) const {
   std::vector<Extent> located;
-  if (first <= compaction_.index || first > last_) return located;
+  if (first <= compaction_.index || first > last_) {
+    return located;
+  }
   auto extent = std::ranges::lower_bound(extents_, first, {}, &Extent::last);
   std::uint64_t size_bytes = 0;
   for (; extent != extents_.end() && (located.empty() || size_bytes < max_size_bytes); ++extent) {
     // Do not count the first extent towards `max_size_bytes`. Most of its entries may precede `first`, and
     // the caller does not need those.
-    if (!located.empty()) size_bytes += extent->end_bytes - extent->offset_bytes;
+    if (!located.empty()) {
+      size_bytes += extent->end_bytes - extent->offset_bytes;
+    }
     located.push_back(*extent);
   }
   return located;

@@ -62,12 +62,16 @@ class PosixFile final : public File {
       : descriptor_(std::move(descriptor)), path_(std::move(path)) {}
 
   DiskResult<void> write_at(std::uint64_t offset_bytes, std::string_view bytes) override {
-    if (direct_) direct_->invalidate_cached_block();
+    if (direct_) {
+      direct_->invalidate_cached_block();
+    }
     while (!bytes.empty()) {
       const ::ssize_t written =
           ::pwrite(descriptor_.fd(), bytes.data(), bytes.size(), static_cast<::off_t>(offset_bytes));
       if (written < 0) {
-        if (errno == EINTR) continue;
+        if (errno == EINTR) {
+          continue;
+        }
         return failed("write", path_, errno);
       }
       offset_bytes += static_cast<std::uint64_t>(written);
@@ -100,10 +104,14 @@ class PosixFile final : public File {
       const ::ssize_t got = ::pread(descriptor_.fd(), bytes.data() + total_read, size_bytes - total_read,
                                     static_cast<::off_t>(offset_bytes + total_read));
       if (got < 0) {
-        if (errno == EINTR) continue;
+        if (errno == EINTR) {
+          continue;
+        }
         return failed("read", path_, errno);
       }
-      if (got == 0) break;
+      if (got == 0) {
+        break;
+      }
       total_read += static_cast<std::size_t>(got);
     }
     bytes.resize(total_read);

@@ -100,7 +100,9 @@ Decoded<raft::HardState> read_hard_state(base::ByteReader& reader) {
   if (reader.failed() || zero != 0 || id.is_none() != incarnation.is_none()) {
     return invalid("invalid term and vote");
   }
-  if (!id.is_none()) hard_state.voted_for = raft::Member{.id = id, .incarnation = incarnation};
+  if (!id.is_none()) {
+    hard_state.voted_for = raft::Member{.id = id, .incarnation = incarnation};
+  }
   return hard_state;
 }
 
@@ -274,7 +276,9 @@ std::optional<BatchView> read_batch(std::string_view segment, std::uint64_t offs
     if (!record) {
       return std::nullopt;
     }
-    if (batch.records.empty()) batch.number = record->batch_number;
+    if (batch.records.empty()) {
+      batch.number = record->batch_number;
+    }
     if (record->batch_number != expected_number.value_or(batch.number) ||
         record->ordinal != batch.records.size() ||
         (!batch.records.empty() && record->batch_crc != batch.records.front().batch_crc)) {
@@ -434,7 +438,9 @@ void append_record(std::string& out, RecordType type, std::uint8_t entry_kind, s
 
 void BatchBuilder::clear() {
   constexpr std::size_t kMaxRetainedCapacityBytes = 4 * 1024 * 1024;
-  if (bytes_.capacity() > kMaxRetainedCapacityBytes) bytes_ = std::string();
+  if (bytes_.capacity() > kMaxRetainedCapacityBytes) {
+    bytes_ = std::string();
+  }
   bytes_.clear();
 }
 

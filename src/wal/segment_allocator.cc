@@ -35,18 +35,26 @@ std::string segment_file_name(std::uint64_t number, SegmentFileKind kind) {
 }
 
 std::optional<SegmentFileName> parse_segment_file_name(std::string_view name) {
-  if (name.size() <= kDigits) return std::nullopt;
+  if (name.size() <= kDigits) {
+    return std::nullopt;
+  }
   const std::uint64_t number = base::parse_decimal<std::uint64_t>(name.substr(0, kDigits)).value_or(0);
-  if (number == 0) return std::nullopt;
+  if (number == 0) {
+    return std::nullopt;
+  }
   const auto* const suffix = std::ranges::find(kSuffixes, name.substr(kDigits));
-  if (suffix == std::end(kSuffixes)) return std::nullopt;
+  if (suffix == std::end(kSuffixes)) {
+    return std::nullopt;
+  }
   return SegmentFileName{.number = number,
                          .kind = static_cast<SegmentFileKind>(suffix - std::begin(kSuffixes))};
 }
 
 SegmentAllocator::SegmentAllocator(FileSystem& files, Settings settings, std::uint64_t next_number)
     : files_(files), settings_(std::move(settings)), next_number_(next_number), version_(settings_.version) {
-  if (settings_.in_thread) thread_ = std::thread([this] { run(); });
+  if (settings_.in_thread) {
+    thread_ = std::thread([this] { run(); });
+  }
 }
 
 SegmentAllocator::~SegmentAllocator() {
@@ -55,7 +63,9 @@ SegmentAllocator::~SegmentAllocator() {
     is_stopping_ = true;
   }
   changed_.notify_all();
-  if (thread_.joinable()) thread_.join();
+  if (thread_.joinable()) {
+    thread_.join();
+  }
 }
 
 void SegmentAllocator::adopt(Segment segment) {

@@ -37,10 +37,14 @@ class RecentEntries {
     drop_from(entry.index);
     size_bytes_ += size_of(entry);
     entries_.push_back(std::move(entry));
-    while (entries_.size() > 1 && size_bytes_ > max_bytes_) drop_front();
+    while (entries_.size() > 1 && size_bytes_ > max_bytes_) {
+      drop_front();
+    }
   }
   void drop_to(raft::Index index) {
-    while (!entries_.empty() && entries_.front().index <= index) drop_front();
+    while (!entries_.empty() && entries_.front().index <= index) {
+      drop_front();
+    }
   }
   void clear() {
     entries_.clear();
@@ -82,9 +86,13 @@ class LogRecovery {
       : files_(files), folder_(std::move(folder)), recent_entries_(options.recovered_tail_bytes) {}
 
   RecoveryStatus scan() {
-    if (auto listed = list_segments(); !listed) return listed;
+    if (auto listed = list_segments(); !listed) {
+      return listed;
+    }
     for (ScannedSegment& scanned : segments_) {
-      if (auto checked = read_segment(scanned); !checked) return checked;
+      if (auto checked = read_segment(scanned); !checked) {
+        return checked;
+      }
     }
     return check_end();
   }
@@ -132,16 +140,22 @@ class LogRecovery {
 std::unexpected<OpenError> LogRecovery::damaged(const std::string& name, std::uint64_t offset_bytes,
                                                 std::string reason) const {
   Damage damage{.file = path(name), .offset_bytes = offset_bytes, .what = std::move(reason)};
-  if (!index_.last().is_none()) damage.last_good_index = index_.last();
+  if (!index_.last().is_none()) {
+    damage.last_good_index = index_.last();
+  }
   return std::unexpected(OpenError{.damage = std::move(damage)});
 }
 
 RecoveryStatus LogRecovery::list_segments() {
   const auto names = files_.list(folder_);
-  if (!names) return disk_failed(names.error());
+  if (!names) {
+    return disk_failed(names.error());
+  }
   for (const std::string& name : *names) {
     const auto parsed = parse_segment_file_name(name);
-    if (!parsed) continue;
+    if (!parsed) {
+      continue;
+    }
     if (parsed->kind == SegmentFileKind::temporary) {
       temporaries_.push_back(name);
       continue;
@@ -161,19 +175,29 @@ RecoveryStatus LogRecovery::list_segments() {
   // Read all headers before any batch, so that a log of a newer format is reported as such and not as
   // damaged.
   for (ScannedSegment& scanned : segments_) {
-    if (auto opened = open_segment(scanned); !opened) return opened;
+    if (auto opened = open_segment(scanned); !opened) {
+      return opened;
+    }
   }
-  if (!segments_.empty() && segments_.front().segment.header.number == 1) next_batch_ = 1;
+  if (!segments_.empty() && segments_.front().segment.header.number == 1) {
+    next_batch_ = 1;
+  }
   return {};
 }
 
 RecoveryStatus LogRecovery::open_segment(ScannedSegment& scanned) {
   auto file = files_.open(path(scanned.name));
-  if (!file) return disk_failed(file.error());
+  if (!file) {
+    return disk_failed(file.error());
+  }
   const auto size_bytes = (*file)->size_bytes();
-  if (!size_bytes) return disk_failed(size_bytes.error());
+  if (!size_bytes) {
+    return disk_failed(size_bytes.error());
+  }
   const auto bytes = (*file)->read_at(0, kSegmentHeaderBytes);
-  if (!bytes) return disk_failed(bytes.error());
+  if (!bytes) {
+    return disk_failed(bytes.error());
+  }
   const auto header = decode_segment_header(*bytes);
   if (!header) {
     if (header.error().newer_version) {
@@ -200,20 +224,26 @@ RecoveryStatus LogRecovery::open_segment(ScannedSegment& scanned) {
 RecoveryStatus LogRecovery::read_segment(ScannedSegment& scanned) {
   const auto bytes =
       scanned.segment.file->read_at(0, static_cast<std::size_t>(scanned.segment.header.size_bytes));
-  if (!bytes) return disk_failed(bytes.error());
+  if (!bytes) {
+    return disk_failed(bytes.error());
+  }
   if (bytes->size() != scanned.segment.header.size_bytes) {
     return damaged(scanned.name, bytes->size(), "the file was truncated while it was being read");
   }
   while (const auto batch = read_batch(*bytes, scanned.end_bytes, scanned.segment.header.salt, next_batch_)) {
     if (!scanned.is_used) {
-      if (auto checked = check_no_earlier_garbage(scanned); !checked) return checked;
+      if (auto checked = check_no_earlier_garbage(scanned); !checked) {
+        return checked;
+      }
     }
     if (!scanned.is_used && any_used_ &&
         segments_[last_used_].segment.header.number + 1 != scanned.segment.header.number) {
       return damaged(segments_[last_used_ + 1].name, kSegmentHeaderBytes,
                      "the segment's batches are missing");
     }
-    if (auto applied = apply(scanned, *batch); !applied) return applied;
+    if (auto applied = apply(scanned, *batch); !applied) {
+      return applied;
+    }
     last_batch_offset_bytes_ = scanned.end_bytes;
     scanned.end_bytes = batch->end_bytes;
     scanned.is_used = true;
@@ -229,7 +259,9 @@ RecoveryStatus LogRecovery::read_segment(ScannedSegment& scanned) {
 // data in `scanned` shows that a later write followed.
 RecoveryStatus LogRecovery::check_no_earlier_garbage(const ScannedSegment& scanned) const {
   for (const ScannedSegment& earlier : segments_) {
-    if (&earlier == &scanned) break;
+    if (&earlier == &scanned) {
+      break;
+    }
     if (earlier.has_garbage) {
       return damaged(earlier.name, earlier.end_bytes,
                      fmt::format("a batch is damaged, and {} contains later batches", scanned.name));
@@ -249,7 +281,9 @@ RecoveryStatus LogRecovery::check_trailing_bytes(ScannedSegment& scanned, std::s
   }
   scanned.has_garbage = !is_all_zero(bytes.substr(static_cast<std::size_t>(scanned.end_bytes)));
   if (scanned.has_garbage) {
-    if (auto checked = check_no_earlier_garbage(scanned); !checked) return checked;
+    if (auto checked = check_no_earlier_garbage(scanned); !checked) {
+      return checked;
+    }
   }
   if (scanned.has_garbage &&
       has_record_from_batch(bytes, scanned.end_bytes, scanned.segment.header.salt, *next_batch_ + 1)) {
@@ -260,7 +294,9 @@ RecoveryStatus LogRecovery::check_trailing_bytes(ScannedSegment& scanned, std::s
 }
 
 RecoveryStatus LogRecovery::check_end() {
-  if (segments_.empty()) return {};
+  if (segments_.empty()) {
+    return {};
+  }
   const std::uint64_t newest = segments_.back().segment.header.number;
   if (!any_used_) {
     // No segment has a batch. That is valid only if a crash interrupted the creation of the log. A new log
@@ -309,7 +345,9 @@ LogIndex::UpdateResult LogRecovery::apply(const ScannedSegment& scanned, const R
   switch (record.type) {
     case RecordType::segment_start: {
       const auto start = decode_segment_start(record.body);
-      if (!start) return std::unexpected(start.error());
+      if (!start) {
+        return std::unexpected(start.error());
+      }
       if (&scanned == &segments_.front()) {
         // Segment 1 has no predecessor, so it must start with an empty log.
         if (scanned.segment.header.number == 1 && *start != SegmentStart{}) {
@@ -321,7 +359,9 @@ LogIndex::UpdateResult LogRecovery::apply(const ScannedSegment& scanned, const R
     }
     case RecordType::hard_state: {
       const auto hard_state = decode_hard_state(record.body);
-      if (!hard_state) return std::unexpected(hard_state.error());
+      if (!hard_state) {
+        return std::unexpected(hard_state.error());
+      }
       return index_.set_hard_state(*hard_state);
     }
     case RecordType::entry:
@@ -330,12 +370,16 @@ LogIndex::UpdateResult LogRecovery::apply(const ScannedSegment& scanned, const R
       return apply_compaction(scanned, record);
     case RecordType::peer_positions: {
       auto peers = decode_peer_positions(record.body);
-      if (!peers) return std::unexpected(peers.error());
+      if (!peers) {
+        return std::unexpected(peers.error());
+      }
       index_.set_peer_positions(std::move(*peers));
       return {};
     }
     case RecordType::seal:
-      if (!record.body.empty() || !record.is_last_of_batch) return std::unexpected("invalid seal record");
+      if (!record.body.empty() || !record.is_last_of_batch) {
+        return std::unexpected("invalid seal record");
+      }
       return {};
   }
   return std::unexpected("unknown record type");
@@ -343,7 +387,9 @@ LogIndex::UpdateResult LogRecovery::apply(const ScannedSegment& scanned, const R
 
 LogIndex::UpdateResult LogRecovery::apply_entry(const ScannedSegment& scanned, const RecordView& record) {
   auto entry = decode_entry(record);
-  if (!entry) return std::unexpected(entry.error());
+  if (!entry) {
+    return std::unexpected(entry.error());
+  }
   if (auto added = index_.add_entry({.index = entry->index,
                                      .term = entry->term,
                                      .segment = scanned.segment.header.number,
@@ -355,11 +401,15 @@ LogIndex::UpdateResult LogRecovery::apply_entry(const ScannedSegment& scanned, c
   std::erase_if(configurations_, [&](const raft::ConfigurationAt& at) { return at.index >= entry->index; });
   if (entry->kind == raft::EntryKind::configuration) {
     auto configuration = raft::decode_configuration(entry->data.view());
-    if (!configuration) return std::unexpected(configuration.error());
+    if (!configuration) {
+      return std::unexpected(configuration.error());
+    }
     configurations_.push_back({.index = entry->index, .configuration = std::move(*configuration)});
   } else if (entry->kind == raft::EntryKind::founding) {
     auto bootstrap_record = raft::decode_founding(entry->data.view());
-    if (!bootstrap_record) return std::unexpected(bootstrap_record.error());
+    if (!bootstrap_record) {
+      return std::unexpected(bootstrap_record.error());
+    }
     configurations_.push_back(
         {.index = entry->index, .configuration = std::move(bootstrap_record->configuration)});
   }
@@ -370,8 +420,12 @@ LogIndex::UpdateResult LogRecovery::apply_entry(const ScannedSegment& scanned, c
 LogIndex::UpdateResult LogRecovery::apply_compaction(const ScannedSegment& scanned,
                                                      const RecordView& record) {
   const auto compaction = decode_compaction(record.body);
-  if (!compaction) return std::unexpected(compaction.error());
-  if (auto compacted = index_.compact(*compaction); !compacted) return compacted;
+  if (!compaction) {
+    return std::unexpected(compaction.error());
+  }
+  if (auto compacted = index_.compact(*compaction); !compacted) {
+    return compacted;
+  }
   if (compaction->resets_log) {
     recent_entries_.clear();
     configurations_.clear();
@@ -387,14 +441,22 @@ LogIndex::UpdateResult LogRecovery::apply_compaction(const ScannedSegment& scann
 // the disk before this step. After a crash at any point in the step, the log recovers to the same contents.
 RecoveryStatus LogRecovery::repair() {
   for (const std::string& name : temporaries_) {
-    if (auto removed = files_.remove(path(name)); !removed) return disk_failed(removed.error());
+    if (auto removed = files_.remove(path(name)); !removed) {
+      return disk_failed(removed.error());
+    }
   }
   // Sync the folder, because a rename or removal by the previous process run may be visible without being
   // durable yet.
-  if (auto synced = files_.sync_folder(folder_); !synced) return disk_failed(synced.error());
+  if (auto synced = files_.sync_folder(folder_); !synced) {
+    return disk_failed(synced.error());
+  }
   for (ScannedSegment& scanned : segments_) {
-    if (!scanned.has_tail_suffix && !scanned.has_garbage) continue;
-    if (auto dropped = drop_torn_tail(scanned); !dropped) return dropped;
+    if (!scanned.has_tail_suffix && !scanned.has_garbage) {
+      continue;
+    }
+    if (auto dropped = drop_torn_tail(scanned); !dropped) {
+      return dropped;
+    }
   }
   return rewrite_last_batch();
 }
@@ -404,18 +466,27 @@ RecoveryStatus LogRecovery::repair() {
 // page cache. A sync alone would then write nothing. All earlier batches are safe, because each was synced
 // before the next was written.
 RecoveryStatus LogRecovery::rewrite_last_batch() {
-  if (!any_used_) return {};
+  if (!any_used_) {
+    return {};
+  }
   const ScannedSegment& scanned = segments_[last_used_];
   for (std::uint64_t at = last_batch_offset_bytes_; at < scanned.end_bytes;) {
     const auto bytes =
         scanned.segment.file->read_at(at, std::min<std::uint64_t>(kCopyBytes, scanned.end_bytes - at));
-    if (!bytes) return disk_failed(bytes.error());
-    if (bytes->empty()) return damaged(scanned.name, at, "the file was truncated while it was being read");
-    if (auto written = scanned.segment.file->write_at(at, *bytes); !written)
+    if (!bytes) {
+      return disk_failed(bytes.error());
+    }
+    if (bytes->empty()) {
+      return damaged(scanned.name, at, "the file was truncated while it was being read");
+    }
+    if (auto written = scanned.segment.file->write_at(at, *bytes); !written) {
       return disk_failed(written.error());
+    }
     at += bytes->size();
   }
-  if (auto synced = scanned.segment.file->sync_data(); !synced) return disk_failed(synced.error());
+  if (auto synced = scanned.segment.file->sync_data(); !synced) {
+    return disk_failed(synced.error());
+  }
   return {};
 }
 
@@ -431,10 +502,16 @@ RecoveryStatus LogRecovery::drop_torn_tail(ScannedSegment& scanned) {
   const std::string complete_path = path(segment_file_name(number));
   const std::string tail_path = path(segment_file_name(number, SegmentFileKind::tail));
   if (!scanned.has_tail_suffix) {
-    if (auto renamed = files_.rename(complete_path, tail_path); !renamed) return disk_failed(renamed.error());
+    if (auto renamed = files_.rename(complete_path, tail_path); !renamed) {
+      return disk_failed(renamed.error());
+    }
   }
-  if (auto zeroed = zero_after_last_batch(scanned); !zeroed) return zeroed;
-  if (auto renamed = files_.rename(tail_path, complete_path); !renamed) return disk_failed(renamed.error());
+  if (auto zeroed = zero_after_last_batch(scanned); !zeroed) {
+    return zeroed;
+  }
+  if (auto renamed = files_.rename(tail_path, complete_path); !renamed) {
+    return disk_failed(renamed.error());
+  }
   scanned.name = segment_file_name(number);
   dropped_torn_tail_ = true;
   return {};
@@ -445,11 +522,14 @@ RecoveryStatus LogRecovery::zero_after_last_batch(const ScannedSegment& scanned)
   for (std::uint64_t at = scanned.end_bytes; at < scanned.segment.header.size_bytes;) {
     const auto part = std::string_view(zeros).substr(
         0, std::min<std::uint64_t>(zeros.size(), scanned.segment.header.size_bytes - at));
-    if (auto written = scanned.segment.file->write_at(at, part); !written)
+    if (auto written = scanned.segment.file->write_at(at, part); !written) {
       return disk_failed(written.error());
+    }
     at += part.size();
   }
-  if (auto synced = scanned.segment.file->sync_data(); !synced) return disk_failed(synced.error());
+  if (auto synced = scanned.segment.file->sync_data(); !synced) {
+    return disk_failed(synced.error());
+  }
   return {};
 }
 
@@ -481,9 +561,15 @@ RecoveryResult LogRecovery::result() {
 std::expected<std::optional<RecoveryResult>, OpenError> recover(FileSystem& files, const std::string& folder,
                                                                 const Options& options) {
   LogRecovery log_recovery(files, folder, options);
-  if (auto scanned = log_recovery.scan(); !scanned) return std::unexpected(scanned.error());
-  if (auto repaired = log_recovery.repair(); !repaired) return std::unexpected(repaired.error());
-  if (log_recovery.is_empty()) return std::optional<RecoveryResult>();
+  if (auto scanned = log_recovery.scan(); !scanned) {
+    return std::unexpected(scanned.error());
+  }
+  if (auto repaired = log_recovery.repair(); !repaired) {
+    return std::unexpected(repaired.error());
+  }
+  if (log_recovery.is_empty()) {
+    return std::optional<RecoveryResult>();
+  }
   return log_recovery.result();
 }
 

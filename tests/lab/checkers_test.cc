@@ -38,14 +38,18 @@ class HistoryBuilder {
   }
   HistoryBuilder& server(const Texts& texts) {
     ServerState state{.id = ServerId(static_cast<std::uint32_t>(history.final_servers.size() + 1))};
-    for (const std::string& text : texts) state.messages.push_back({.id = {text}, .text = text});
+    for (const std::string& text : texts) {
+      state.messages.push_back({.id = {text}, .text = text});
+    }
     history.final_servers.push_back(std::move(state));
     return *this;
   }
 
   [[nodiscard]] std::vector<Promise> broken() const {
     std::vector<Promise> promises;
-    for (const Violation& violation : check_promises(history)) promises.push_back(violation.promise);
+    for (const Violation& violation : check_promises(history)) {
+      promises.push_back(violation.promise);
+    }
     return promises;
   }
   [[nodiscard]] std::string explanation() const { return check_promises(history).at(0).explanation; }
@@ -180,7 +184,9 @@ TEST(LabPlantedBugs, ListingBySenderChangesTheOrder) {
   struct Bug {
     static void submit(Client& inner, const Request& request, const ResponseHandler& on_response) {
       inner.submit(request, [on_response](std::optional<Response> response) {
-        if (response) std::ranges::sort(response->messages, {}, &ChatMessage::sender);
+        if (response) {
+          std::ranges::sort(response->messages, {}, &ChatMessage::sender);
+        }
         on_response(response);
       });
     }
@@ -192,9 +198,13 @@ TEST(LabPlantedBugs, ListingBySenderChangesTheOrder) {
 TEST(LabPlantedBugs, CachingAReadMakesTheNextOneStale) {
   struct Bug {
     void submit(Client& inner, const Request& request, const ResponseHandler& on_response) {
-      if (cached) return on_response(cached);
+      if (cached) {
+        return on_response(cached);
+      }
       inner.submit(request, [this, request, on_response](const auto& response) {
-        if (!is_write(request)) cached = response;
+        if (!is_write(request)) {
+          cached = response;
+        }
         on_response(response);
       });
     }

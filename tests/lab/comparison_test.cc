@@ -29,11 +29,17 @@ struct Ingredients {
 Ingredients ingredients_of(FaultKind kind) {
   Ingredients found;
   for (std::uint64_t index = 0; index < 1200; ++index) {
-    if (fault_kind_of(index) != kind) continue;
+    if (fault_kind_of(index) != kind) {
+      continue;
+    }
     std::set<ServerId> down;
     for (const Step& step : generate_schedule(1, index).steps) {
-      if (const auto* const crash = std::get_if<CrashStep>(&step.action)) down.insert(crash->server);
-      if (const auto* const restart = std::get_if<RestartStep>(&step.action)) down.erase(restart->server);
+      if (const auto* const crash = std::get_if<CrashStep>(&step.action)) {
+        down.insert(crash->server);
+      }
+      if (const auto* const restart = std::get_if<RestartStep>(&step.action)) {
+        down.erase(restart->server);
+      }
       found.most_servers_down = std::max(found.most_servers_down, down.size());
       found.has_cut = found.has_cut || std::holds_alternative<CutStep>(step.action);
       found.has_overlap = found.has_overlap || step.wait < Duration(100);
@@ -62,12 +68,15 @@ TEST(LabScheduleGenerator, EachKindContainsItsFaultsAndNoOthers) {
 TEST(LabScheduleGenerator, RequestsDoNotOverlapWhereTheKindSaysSo) {
   for (std::uint64_t index = 0; index < 120; ++index) {
     const FaultKind kind = fault_kind_of(index);
-    if (kind != FaultKind::none && kind != FaultKind::clean_crashes && kind != FaultKind::partitions)
+    if (kind != FaultKind::none && kind != FaultKind::clean_crashes && kind != FaultKind::partitions) {
       continue;
+    }
     for (const Protocol& protocol : all_protocols()) {
       std::size_t invoked_in = 0;
       for (const Event& event : record_run(protocol, generate_schedule(1, index)).events) {
-        if (std::holds_alternative<Invocation>(event.what)) invoked_in = event.step;
+        if (std::holds_alternative<Invocation>(event.what)) {
+          invoked_in = event.step;
+        }
         if (std::holds_alternative<Completion>(event.what)) {
           ASSERT_EQ(event.step, invoked_in) << protocol.name << ", schedule " << index;
         }
@@ -177,7 +186,9 @@ TEST(LabComparison, TheTableFitsATerminalAndReportsStorms) {
       compare_protocols(std::span(find_protocol("bully-latest-commit"), 1), {.schedules = 30}));
   EXPECT_THAT(table, HasSubstr("stopped (storm)"));
   std::istringstream lines(table);
-  for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 100) << line;
+  for (std::string line; std::getline(lines, line);) {
+    EXPECT_LE(line.size(), 100) << line;
+  }
 }
 
 TEST(LabComparison, TheJsonHoldsEveryCount) {

@@ -61,7 +61,9 @@ TEST(LabExamples, EveryFileIsEmbeddedAndReadyForLearners) {
 
 TEST(LabExamples, EachCounterexampleBreaksItsPromise) {
   for (const auto& [name, trace] : all_examples()) {
-    if (!trace.broken_promise) continue;
+    if (!trace.broken_promise) {
+      continue;
+    }
     const RunRecord record = record_run(*find_protocol(trace.protocol), trace.schedule);
     const auto violation = std::ranges::find(record.violations, *trace.broken_promise, &Violation::promise);
     ASSERT_NE(violation, record.violations.end()) << name;
@@ -73,7 +75,9 @@ TEST(LabExamples, EachCounterexampleBreaksItsPromise) {
 
 TEST(LabExamples, AShortestCounterexampleNeedsEveryStep) {
   for (const Example& example : all_examples()) {
-    if (!is_shortest_counterexample(example)) continue;
+    if (!is_shortest_counterexample(example)) {
+      continue;
+    }
     const Trace& trace = example.trace;
     for (std::ptrdiff_t step = 0; step < std::ssize(trace.schedule.steps); ++step) {
       Schedule shorter = trace.schedule;

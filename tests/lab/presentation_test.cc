@@ -104,12 +104,16 @@ TEST(Narration, FollowsTheProtocol) {
 
   const auto raft = narrate(schedule, record_run(*find_protocol("raft"), schedule));
   EXPECT_THAT(raft[1].result, HasSubstr("Alice gets no acknowledgement"));
-  for (const StepNarration& step : raft) EXPECT_EQ(step.violations, "");
+  for (const StepNarration& step : raft) {
+    EXPECT_EQ(step.violations, "");
+  }
 }
 
 TEST(EventSelection, KeepsTheFirstAndLastOfManyRepetitionsAndCountsTheRest) {
   std::vector<Event> events;
-  for (int i = 0; i < 60; ++i) events.push_back(message_at(i, kOne, kTwo, "Election"));
+  for (int i = 0; i < 60; ++i) {
+    events.push_back(message_at(i, kOne, kTwo, "Election"));
+  }
   events.push_back(message_at(60, kTwo, kOne, "Heartbeat"));
   std::get<Transmission>(events.back().what).is_periodic = true;
   const RunRecord record = record_of(events);
@@ -167,7 +171,9 @@ void expect_labels_apart(const StepLayout& step) {
 TEST(DiagramLayout, LabelsNeverOverlapAndArrowsPointDownwards) {
   std::vector<Example> examples = all_examples();
   Schedule hurried = overwritten_message(std::string(200, 'W'));
-  for (Step& step : hurried.steps) step.wait = Duration(1);
+  for (Step& step : hurried.steps) {
+    step.wait = Duration(1);
+  }
   examples.push_back({"hurried", {.protocol = "bully", .schedule = hurried}});
   for (const Example& example : examples) {
     for (const std::string& protocol : {example.trace.protocol, std::string("raft")}) {
@@ -175,8 +181,12 @@ TEST(DiagramLayout, LabelsNeverOverlapAndArrowsPointDownwards) {
       const Schedule& schedule = example.trace.schedule;
       const DiagramLayout layout = lay_out_diagram(schedule, record_run(*find_protocol(protocol), schedule));
       ASSERT_EQ(layout.steps.size(), schedule.steps.size() + 1);
-      for (const StepLayout& step : layout.steps) expect_labels_apart(step);
-      for (const Arrow& arrow : layout.arrows) EXPECT_GT(arrow.to.y, arrow.from.y) << arrow.tooltip;
+      for (const StepLayout& step : layout.steps) {
+        expect_labels_apart(step);
+      }
+      for (const Arrow& arrow : layout.arrows) {
+        EXPECT_GT(arrow.to.y, arrow.from.y) << arrow.tooltip;
+      }
     }
   }
 }

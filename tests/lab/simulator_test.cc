@@ -36,14 +36,21 @@ class ProbeReplica final : public Replica {
       environment_.call(ServerId(2), {.type = "copy"}, [respond](const auto&) { respond({.type = "done"}); });
       return;
     }
-    if (request.type == "timer") environment_.after(Duration(500), [this] { environment_.note("timer"); });
-    if (request.type == "spin") spin();
+    if (request.type == "timer") {
+      environment_.after(Duration(500), [this] { environment_.note("timer"); });
+    }
+    if (request.type == "spin") {
+      spin();
+    }
     if (request.type == "storm") {
-      for (const std::uint32_t id : {1U, 2U}) environment_.send(ServerId(id), {.type = "storm"});
+      for (const std::uint32_t id : {1U, 2U}) {
+        environment_.send(ServerId(id), {.type = "storm"});
+      }
     }
     if (request.type == "burst") {
-      for (int number = 0; number < 50; ++number)
+      for (int number = 0; number < 50; ++number) {
         environment_.send(ServerId(2), {.type = std::to_string(number)});
+      }
     }
     respond({.type = "done"});
   }
@@ -65,7 +72,9 @@ class ProbeClient final : public Client {
 
   void submit(Request request, ResponseHandler on_response) override {
     const auto* const send = std::get_if<SendMessage>(&request);
-    if (send != nullptr && send->text == "hang") return;
+    if (send != nullptr && send->text == "hang") {
+      return;
+    }
     environment_.call(ServerId(1), {.type = send != nullptr ? send->text : "other"},
                       [on_response](const CallResult& reply) {
                         on_response(reply ? std::optional(Response()) : std::nullopt);
@@ -97,7 +106,9 @@ std::vector<std::pair<Duration, What>> events_in_step(const SimulatedRun& run, s
   std::vector<std::pair<Duration, What>> found;
   for (const Event& event : run.record.events) {
     const auto* const what = std::get_if<What>(&event.what);
-    if (what != nullptr && event.step == step) found.emplace_back(event.time, *what);
+    if (what != nullptr && event.step == step) {
+      found.emplace_back(event.time, *what);
+    }
   }
   return found;
 }
@@ -105,7 +116,9 @@ std::vector<std::pair<Duration, What>> events_in_step(const SimulatedRun& run, s
 std::vector<std::string> all_notes(const SimulatedRun& run) {
   std::vector<std::string> phrases;
   for (const Event& event : run.record.events) {
-    if (const auto* const note = std::get_if<Note>(&event.what)) phrases.push_back(note->phrase);
+    if (const auto* const note = std::get_if<Note>(&event.what)) {
+      phrases.push_back(note->phrase);
+    }
   }
   return phrases;
 }
@@ -170,7 +183,9 @@ TEST(LabSimulator, StepsWithoutEffectAreNoFaults) {
 TEST(LabSimulator, MessagesOnOneLinkKeepTheirOrder) {
   std::vector<Duration> arrivals;
   for (const auto& [time, message] : events_in_step<Transmission>(probe({alice_calls("burst")}), 0)) {
-    if (message.to == Node(ServerId(2))) arrivals.push_back(message.arrives_at);
+    if (message.to == Node(ServerId(2))) {
+      arrivals.push_back(message.arrives_at);
+    }
   }
   EXPECT_EQ(arrivals.size(), 50);
   EXPECT_TRUE(std::ranges::is_sorted(arrivals));

@@ -31,19 +31,24 @@ Trace random_trace(std::uint64_t index) {
   raft::Random random(index);
   const auto random_text = [&] {
     std::string text;
-    for (std::uint64_t count = random.below(6); count > 0; --count)
+    for (std::uint64_t count = random.below(6); count > 0; --count) {
       text += pieces[random.below(pieces.size())];
+    }
     return text;
   };
   Trace trace{.protocol = "bully-latest-commit",
               .title = random_text(),
               .description = random_text(),
               .schedule = generate_schedule(7, index)};
-  if (random.below(2) == 0) trace.broken_promise = kAllPromises[random.below(kAllPromises.size())];
+  if (random.below(2) == 0) {
+    trace.broken_promise = kAllPromises[random.below(kAllPromises.size())];
+  }
   trace.schedule.seed = random.next();
   trace.schedule.steps.resize(random.below(trace.schedule.steps.size() + 1));
   for (Step& step : trace.schedule.steps) {
-    if (auto* const send = std::get_if<SendStep>(&step.action)) send->text += random_text();
+    if (auto* const send = std::get_if<SendStep>(&step.action)) {
+      send->text += random_text();
+    }
   }
   return trace;
 }
@@ -130,10 +135,13 @@ TEST(LabTraceFile, ErrorsNameTheStepAndTheField) {
 
 TEST(LabTraceFile, ErrorsInTheWholeFileNameTheirCause) {
   std::string too_many_steps = R"({"action": "heal"})";
-  for (std::size_t step = 0; step < kMaxTraceSteps; ++step) too_many_steps += R"(,{"action": "heal"})";
+  for (std::size_t step = 0; step < kMaxTraceSteps; ++step) {
+    too_many_steps += R"(,{"action": "heal"})";
+  }
   std::string protocol_names;
-  for (const Protocol& protocol : all_protocols_and_variants())
+  for (const Protocol& protocol : all_protocols_and_variants()) {
     protocol_names += std::string(protocol.name) + ", ";
+  }
   const std::vector<std::pair<std::string, std::string>> cases{
       {" \r\n", "the trace is empty"},
       {"{\r\n  \"protocol\" 1}", "not valid JSON at line 2, column 14"},
@@ -149,7 +157,9 @@ TEST(LabTraceFile, ErrorsInTheWholeFileNameTheirCause) {
       {R"({"protocol": "raft", "title": 1})", R"("title" must be text in quotes, but is 1)"},
       {R"({"\u001b[2J": 1})", R"(unknown field "\u001b[2J")"},
       {with_steps(too_many_steps), R"("steps" has 101 steps, but the limit is 100)"}};
-  for (const auto& [text, error] : cases) EXPECT_THAT(error_of(text), HasSubstr(error));
+  for (const auto& [text, error] : cases) {
+    EXPECT_THAT(error_of(text), HasSubstr(error));
+  }
 }
 
 }  // namespace

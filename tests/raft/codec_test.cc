@@ -90,7 +90,9 @@ TEST(Codec, MutatedBytesAreRejectedOrEncodeBackUnchanged) {
     for (std::uint64_t flips = 1 + random() % 3; flips > 0; --flips) {
       bytes[random() % bytes.size()] = static_cast<char>(random());
     }
-    if (random() % 4 == 0) bytes.resize(random() % (bytes.size() + 8));
+    if (random() % 4 == 0) {
+      bytes.resize(random() % (bytes.size() + 8));
+    }
     if (const auto value = decode_founding(bytes)) {
       ++decoded;
       EXPECT_EQ(encode(*value), bytes);

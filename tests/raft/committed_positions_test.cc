@@ -26,7 +26,9 @@ TEST(CommittedPositions, LeaderDoesNotRecordUncommittedEntries) {
   testing::PolicyCluster cluster(3);
   const std::string leader = cluster.leader();
   for (const std::string name : {"1", "2", "3"}) {
-    if (name != leader) cluster.crash(name);
+    if (name != leader) {
+      cluster.crash(name);
+    }
   }
   cluster.tick(2);
   const Core& core = cluster.core(leader);

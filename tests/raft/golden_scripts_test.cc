@@ -30,7 +30,9 @@ std::filesystem::path testdata() { return std::filesystem::path(PARLEY_RAFT_TEST
 std::vector<std::string> scenario_names() {
   std::vector<std::string> found;
   for (const auto& file : std::filesystem::directory_iterator(testdata())) {
-    if (file.path().extension() == ".txt") found.push_back(file.path().stem().string());
+    if (file.path().extension() == ".txt") {
+      found.push_back(file.path().stem().string());
+    }
   }
   std::ranges::sort(found);
   return found;
@@ -39,7 +41,9 @@ std::vector<std::string> scenario_names() {
 std::vector<std::string> lines_of(const std::filesystem::path& path) {
   std::ifstream in(path);
   std::vector<std::string> lines;
-  for (std::string line; std::getline(in, line);) lines.push_back(line);
+  for (std::string line; std::getline(in, line);) {
+    lines.push_back(line);
+  }
   return lines;
 }
 
@@ -51,13 +55,17 @@ std::string replay(const std::vector<std::string>& lines) {
   bool in_expected_output = false;
   for (const std::string& line : lines) {
     if (in_expected_output) {
-      if (!line.empty()) continue;
+      if (!line.empty()) {
+        continue;
+      }
       in_expected_output = false;
     }
     actual += line + "\n";
     if (line == "----") {
       std::string printed;
-      for (const std::string& command : commands) printed += cluster.run(command);
+      for (const std::string& command : commands) {
+        printed += cluster.run(command);
+      }
       actual += printed.empty() ? "ok\n" : printed;
       commands.clear();
       in_expected_output = true;
@@ -71,7 +79,9 @@ std::string replay(const std::vector<std::string>& lines) {
 
 std::string joined(const std::vector<std::string>& lines) {
   std::string text;
-  for (const std::string& line : lines) text += line + "\n";
+  for (const std::string& line : lines) {
+    text += line + "\n";
+  }
   return text;
 }
 

@@ -14,7 +14,9 @@ using testing::entry;
 
 Log log_of(const std::vector<std::uint64_t>& terms) {
   Log log({});
-  for (std::size_t i = 0; i < terms.size(); ++i) log.append(entry(i + 1, terms[i]));
+  for (std::size_t i = 0; i < terms.size(); ++i) {
+    log.append(entry(i + 1, terms[i]));
+  }
   return log;
 }
 
@@ -90,7 +92,9 @@ TEST(Log, EvictsOnlyStoredAndAppliedEntriesFromCache) {
 
 TEST(Log, SliceRespectsCountAndSizeLimits) {
   Log log({});
-  for (std::uint64_t i = 1; i <= 5; ++i) log.append(entry(i, 1, std::string(1000, 'x')));
+  for (std::uint64_t i = 1; i <= 5; ++i) {
+    log.append(entry(i, 1, std::string(1000, 'x')));
+  }
   EXPECT_EQ(log.slice(Index(2), Index(5), 2, 1'000'000).size(), 2U);
   EXPECT_EQ(log.slice(Index(2), Index(5), 9, 2500).size(), 2U);
   EXPECT_EQ(log.slice(Index(2), Index(5), 9, 1).size(), 1U) << "at least one entry is returned";
@@ -155,11 +159,17 @@ RC_GTEST_PROP(LogProperty, BehavesLikeVectorOfTerms, ()) {
       model.resize(from);
       newest = newest.next();
     }
-    if (step % 5 == 0) static_cast<void>(log.hand_over());
-    if (step % 11 == 0) log.mark_stored(log.handed());
+    if (step % 5 == 0) {
+      static_cast<void>(log.hand_over());
+    }
+    if (step % 11 == 0) {
+      log.mark_stored(log.handed());
+    }
   }
   RC_ASSERT(log.last().value() + 1 == model.size());
-  for (std::size_t i = 0; i < model.size(); ++i) RC_ASSERT(log.term_at(Index(i)) == model[i]);
+  for (std::size_t i = 0; i < model.size(); ++i) {
+    RC_ASSERT(log.term_at(Index(i)) == model[i]);
+  }
   RC_ASSERT(log.stored() <= log.handed() && log.handed() <= log.last());
 }
 

@@ -120,7 +120,9 @@ TEST_F(MembershipPolicyTest, FiveNodesSurviveThreeSuccessiveFailuresAndRecover) 
   EXPECT_EQ(cluster.core(cluster.leader()).configuration().voters.size(), 3U);
   EXPECT_EQ(cluster.core(cluster.leader()).configuration().learners.size(), 2U);
   for (const std::string name : {"1", "2", "3", "4", "5"}) {
-    if (cluster.is_down(name)) cluster.restart(name);
+    if (cluster.is_down(name)) {
+      cluster.restart(name);
+    }
   }
   ASSERT_TRUE(wait_for_members(cluster, "1 2 3 4 5"));
 }
@@ -253,7 +255,9 @@ TEST_F(MembershipPolicyTest, RecoversFromRandomCrashesAndWipesThatKeepMajority) 
     }
     cluster.stop_losing_messages();
     for (std::size_t i = 0; i < 5; ++i) {
-      if (cluster.is_down(name(i))) cluster.restart(name(i));
+      if (cluster.is_down(name(i))) {
+        cluster.restart(name(i));
+      }
     }
     ASSERT_TRUE(
         wait_for_members(cluster, name(0) + " " + name(1) + " " + name(2) + " " + name(3) + " " + name(4)));
@@ -308,7 +312,9 @@ TEST_F(MembershipPolicyTest, NewLeaderDefersOperationsUntilItKnowsWhetherAPeerRe
     EXPECT_EQ(cluster.run_operation(transfer(cluster, 3)), deferred);
     ASSERT_EQ(cluster.run_operation(remove(3)), deferred);
 
-    if (responds) cluster.restart("3");
+    if (responds) {
+      cluster.restart("3");
+    }
     cluster.tick(responds ? 2 : 6);
     EXPECT_EQ(cluster.run_operation(remove(2)), responds ? refused(PolicyError::loses_spare)
                                                          : refused(PolicyError::loses_majority, {NodeId(3)}));
@@ -397,8 +403,9 @@ TEST_F(MembershipPolicyTest, LeaderWithFullDiskHandsOverOnceAnotherNodeHasFreeSp
   PolicyCluster cluster(3);
   cluster.tick(20);
   const std::string old = cluster.leader();
-  for (std::uint32_t id = 1; id <= 3; ++id)
+  for (std::uint32_t id = 1; id <= 3; ++id) {
     cluster.candidacies[NodeId(id)] = {.priority = id, .is_sound = false};
+  }
   cluster.tick(300);
   EXPECT_EQ(cluster.leader(), old);
   EXPECT_EQ(cluster.handovers, 0);

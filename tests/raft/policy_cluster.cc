@@ -16,7 +16,9 @@ namespace {
 
 std::string names_of(const std::vector<Member>& members, const char* separator) {
   std::vector<std::string> names;
-  for (const Member& member : members) names.push_back(describe(member).substr(1));
+  for (const Member& member : members) {
+    names.push_back(describe(member).substr(1));
+  }
   return fmt::format("{}", fmt::join(names, separator));
 }
 
@@ -24,9 +26,13 @@ std::string names_of(const std::vector<Member>& members, const char* separator) 
 
 PolicyCluster::PolicyCluster(int voters) {
   std::vector<std::string> names;
-  for (int id = 1; id <= voters; ++id) names.push_back(std::to_string(id));
+  for (int id = 1; id <= voters; ++id) {
+    names.push_back(std::to_string(id));
+  }
   run(fmt::format("cluster voters={}", fmt::join(names, ",")));
-  for (const std::string& name : names) policies_.emplace(name, MembershipPolicy(kLimits));
+  for (const std::string& name : names) {
+    policies_.emplace(name, MembershipPolicy(kLimits));
+  }
 }
 
 std::string PolicyCluster::run(const std::string& line) {
@@ -40,15 +46,25 @@ void PolicyCluster::tick(int times) {
     run("tick");
     move_messages();
     for (auto& [name, policy] : policies_) {
-      if (core(name).role() == Role::leader) run("propose " + name);
-      if (const auto decision = policy.tick(core(name), candidacies)) carry_out(name, *decision);
+      if (core(name).role() == Role::leader) {
+        run("propose " + name);
+      }
+      if (const auto decision = policy.tick(core(name), candidacies)) {
+        carry_out(name, *decision);
+      }
     }
     for (const auto& [name, policy] : policies_) {
-      if (core(name).last_index().is_none()) request_join(name);
+      if (core(name).last_index().is_none()) {
+        request_join(name);
+      }
     }
     for (const auto& [name, node] : cluster_.nodes()) {
-      if (node.core && node.snapshot) run("install " + name);
-      if (node.core && ++ticks_ % kCompactionTicks == 0) run("compact " + name + " waits=true");
+      if (node.core && node.snapshot) {
+        run("install " + name);
+      }
+      if (node.core && ++ticks_ % kCompactionTicks == 0) {
+        run("compact " + name + " waits=true");
+      }
     }
   }
 }
@@ -61,14 +77,20 @@ void PolicyCluster::move_messages() {
   }
   run("output");
   run("persist");
-  for (const auto& [name, policy] : policies_) run("fetch " + name);
-  if (losses_->below(3) == 0) run("drop count=" + std::to_string(1 + losses_->below(3)));
+  for (const auto& [name, policy] : policies_) {
+    run("fetch " + name);
+  }
+  if (losses_->below(3) == 0) {
+    run("drop count=" + std::to_string(1 + losses_->below(3)));
+  }
   run("deliver");
 }
 
 bool PolicyCluster::tick_until(const std::function<bool()>& condition) {
   for (int i = 0; i < 500; ++i) {
-    if (condition()) return true;
+    if (condition()) {
+      return true;
+    }
     tick();
   }
   return false;
@@ -92,10 +114,14 @@ void PolicyCluster::start_empty(const std::string& name) {
 void PolicyCluster::request_join(const std::string& name) {
   const Member applicant = core(name).config().self;
   for (const auto& [leader_name, policy] : policies_) {
-    if (core(leader_name).role() != Role::leader) continue;
+    if (core(leader_name).role() != Role::leader) {
+      continue;
+    }
     const PolicyResult result = policy.take_in(core(leader_name), applicant);
     join_results.insert_or_assign(name, result);
-    if (result && *result) carry_out(leader_name, **result);
+    if (result && *result) {
+      carry_out(leader_name, **result);
+    }
     return;
   }
 }
@@ -105,7 +131,9 @@ std::string PolicyCluster::leader() {
   const bool leads = tick_until([&] {
     for (const auto& [name, policy] : policies_) {
       const Core& one = core(name);
-      if (one.role() == Role::leader && one.term_has_commit() && one.lease_holds()) found = name;
+      if (one.role() == Role::leader && one.term_has_commit() && one.lease_holds()) {
+        found = name;
+      }
     }
     return !found.empty();
   });
@@ -115,7 +143,9 @@ std::string PolicyCluster::leader() {
 
 std::string PolicyCluster::members() {
   const Status status = core(leader()).status();
-  if (status.change_under_way) return "";
+  if (status.change_under_way) {
+    return "";
+  }
   const std::string voters = names_of(status.configuration.voters, " ");
   return status.configuration.learners.empty()
              ? voters
@@ -130,7 +160,9 @@ bool PolicyCluster::can_commit() {
 bool PolicyCluster::has_majority_without(const std::string& name) {
   const std::string leader_name = leader();
   const Status status = core(leader_name).status();
-  if (status.change_under_way) return false;
+  if (status.change_under_way) {
+    return false;
+  }
   const Member spared = core(name).config().self;
   const auto others = std::ranges::count_if(status.configuration.voters, [&](const Member& voter) {
     const std::string other = describe(voter).substr(1);
@@ -143,7 +175,9 @@ PolicyResult PolicyCluster::run_operation(
     const std::function<PolicyResult(const MembershipPolicy&, const Core&)>& operation) {
   const std::string leader_name = leader();
   const PolicyResult result = operation(policy_of(leader_name), core(leader_name));
-  if (result && *result) carry_out(leader_name, **result);
+  if (result && *result) {
+    carry_out(leader_name, **result);
+  }
   return result;
 }
 

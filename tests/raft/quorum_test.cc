@@ -41,8 +41,9 @@ TEST(Quorum, ValueIsHighestReachedByMajority) {
       // Learners do not count.
       {{.voters = members({1, 2, 3}), .learners = members({4, 5})}, {{1, 9}, {4, 9}, {5, 9}}, 0},
   };
-  for (const QuorumCase& test_case : table)
+  for (const QuorumCase& test_case : table) {
     EXPECT_EQ(value(test_case.configuration, test_case.reached), test_case.expected);
+  }
 }
 
 TEST(Quorum, JointValueNeedsBothMajorities) {
@@ -86,7 +87,9 @@ RC_GTEST_PROP(QuorumProperty, ValueIsLargestThatMajorityHasReached, ()) {
 std::vector<Member> set_of(std::uint32_t bits) {
   std::vector<Member> result;
   for (std::uint32_t id = 1; id <= 7; ++id) {
-    if ((bits & (1U << (id - 1))) != 0) result.push_back(testing::member(id));
+    if ((bits & (1U << (id - 1))) != 0) {
+      result.push_back(testing::member(id));
+    }
   }
   return result;
 }
@@ -107,10 +110,18 @@ RC_GTEST_PROP(QuorumProperty, AnyTwoQuorumsIntersect, ()) {
   const std::uint32_t first = set();
   const std::uint32_t second = set();
   const bool do_intersect = (first & second) != 0;
-  if (is_quorum(old, first) && is_quorum(joint, second)) RC_ASSERT(do_intersect);
-  if (is_quorum(joint, first) && is_quorum(joint, second)) RC_ASSERT(do_intersect);
-  if (is_quorum(last, first) && is_quorum(joint, second)) RC_ASSERT(do_intersect);
-  if (is_quorum(old, first) && is_quorum(old, second)) RC_ASSERT(do_intersect);
+  if (is_quorum(old, first) && is_quorum(joint, second)) {
+    RC_ASSERT(do_intersect);
+  }
+  if (is_quorum(joint, first) && is_quorum(joint, second)) {
+    RC_ASSERT(do_intersect);
+  }
+  if (is_quorum(last, first) && is_quorum(joint, second)) {
+    RC_ASSERT(do_intersect);
+  }
+  if (is_quorum(old, first) && is_quorum(old, second)) {
+    RC_ASSERT(do_intersect);
+  }
 }
 
 }  // namespace

@@ -46,23 +46,33 @@ std::vector<Output> feed_random_inputs(Core& core, std::uint64_t seed) {
 std::string check_value_semantics(const Core& core, std::uint64_t seed) {
   const Core before = core;  // NOLINT(performance-unnecessary-copy-initialization): the copy is the test
   const std::uint64_t hash_before = core.hash();
-  if (before.hash() != hash_before || !(before == core)) return "a copy differs";
+  if (before.hash() != hash_before || !(before == core)) {
+    return "a copy differs";
+  }
   Core one = core;
   Core other = core;
-  if (feed_random_inputs(one, seed) != feed_random_inputs(other, seed))
+  if (feed_random_inputs(one, seed) != feed_random_inputs(other, seed)) {
     return "copies that hear the same say something else";
-  if (!(one == other) || one.hash() != other.hash()) return "copies that hear the same differ";
-  if (!(core == before) || core.hash() != hash_before) return "a copy shares something with its original";
+  }
+  if (!(one == other) || one.hash() != other.hash()) {
+    return "copies that hear the same differ";
+  }
+  if (!(core == before) || core.hash() != hash_before) {
+    return "a copy shares something with its original";
+  }
   const auto& voters = core.configuration().voters;
   const auto peer =
       std::ranges::find_if(voters, [&](const Member& member) { return member.id != core.config().self.id; });
-  if (peer == voters.end()) return "";
+  if (peer == voters.end()) {
+    return "";
+  }
   other.step({.from = *peer,
               .to = core.config().self,
               .term = Term(other.term().value() + 1),
               .body = HeartbeatRequest{.commit = {}, .round = 0}});
-  if (one == other || one.hash() == other.hash())
+  if (one == other || one.hash() == other.hash()) {
     return "a message from a new leader did not change the hash";
+  }
   return "";
 }
 
@@ -84,9 +94,13 @@ class RandomRun {
 
   void run_steps(int steps) {
     for (int i = 0; i < steps && violation_.empty(); ++i) {
-      if (random_.below(100) == 0) provoke_election();
+      if (random_.below(100) == 0) {
+        provoke_election();
+      }
       run(random_command());
-      if (i % 64 == 0) check_values(static_cast<std::uint64_t>(i));
+      if (i % 64 == 0) {
+        check_values(static_cast<std::uint64_t>(i));
+      }
     }
   }
 
@@ -95,7 +109,9 @@ class RandomRun {
   void heal() {
     run("heal");
     for (const std::string& name : names_) {
-      if (!cluster_.nodes().at(name).core) run("restart " + name);
+      if (!cluster_.nodes().at(name).core) {
+        run("restart " + name);
+      }
       run("may-campaign " + name);
       run("apply " + name + " hold=false");
       run("fetch " + name + " hold=false");
@@ -103,11 +119,15 @@ class RandomRun {
     for (int i = 0; i < 300 && violation_.empty(); ++i) {
       run("tick");
       run("stabilize");
-      for (const std::string& name : names_) run("install " + name);
+      for (const std::string& name : names_) {
+        run("install " + name);
+      }
     }
     run("stabilize");
     for (const std::string& name : names_) {
-      if (cluster_.nodes().at(name).core->role() == Role::leader) run("propose " + name + " last");
+      if (cluster_.nodes().at(name).core->role() == Role::leader) {
+        run("propose " + name + " last");
+      }
     }
     for (int i = 0; i < 10; ++i) {
       run("tick");
@@ -120,15 +140,24 @@ class RandomRun {
   [[nodiscard]] std::string check_convergence() const {
     const ScriptNode* leader = nullptr;
     for (const auto& [name, node] : cluster_.nodes()) {
-      if (node.core->role() == Role::leader) leader = &node;
+      if (node.core->role() == Role::leader) {
+        leader = &node;
+      }
     }
-    if (leader == nullptr) return "no leader";
-    if (leader->applied.empty() || leader->applied.back().data.view() != "last")
+    if (leader == nullptr) {
+      return "no leader";
+    }
+    if (leader->applied.empty() || leader->applied.back().data.view() != "last") {
       return "the last entry is not there";
+    }
     for (const auto& [name, node] : cluster_.nodes()) {
       const auto& voters = leader->core->configuration().voters;
-      if (std::ranges::find(voters, node.config.self) == voters.end()) continue;
-      if (node.applied != leader->applied) return "node " + name + " has applied something else";
+      if (std::ranges::find(voters, node.config.self) == voters.end()) {
+        continue;
+      }
+      if (node.applied != leader->applied) {
+        return "node " + name + " has applied something else";
+      }
     }
     return "";
   }
@@ -138,16 +167,22 @@ class RandomRun {
   [[nodiscard]] std::string recent_trace() const {
     std::string text;
     const std::size_t from = trace_.size() > 150 ? trace_.size() - 150 : 0;
-    for (std::size_t i = from; i < trace_.size(); ++i) text += trace_[i];
+    for (std::size_t i = from; i < trace_.size(); ++i) {
+      text += trace_[i];
+    }
     return text;
   }
 
  private:
   void check_values(std::uint64_t seed) {
     for (const auto& [name, node] : cluster_.nodes()) {
-      if (!node.core) continue;
+      if (!node.core) {
+        continue;
+      }
       const std::string problem = check_value_semantics(*node.core, seed);
-      if (!problem.empty()) violation_ = "node " + name + ": " + problem;
+      if (!problem.empty()) {
+        violation_ = "node " + name + ": " + problem;
+      }
       ++event_counts_["(compared)"];
     }
   }
@@ -155,22 +190,38 @@ class RandomRun {
   // Provokes a change of leader: most nodes forget their leader, and a random node campaigns.
   void provoke_election() {
     for (const std::string& name : names_) {
-      if (cluster_.nodes().at(name).core && random_.below(4) != 0) run("forget-leader " + name);
+      if (cluster_.nodes().at(name).core && random_.below(4) != 0) {
+        run("forget-leader " + name);
+      }
     }
     const std::string name = any_node();
-    if (cluster_.nodes().at(name).core) run("campaign " + name);
+    if (cluster_.nodes().at(name).core) {
+      run("campaign " + name);
+    }
   }
 
   std::string run(const std::string& line) {
     const std::string printed = cluster_.run(line);
     trace_.push_back("> " + line + "\n" + printed);
     ++event_counts_[line.substr(0, line.find(' '))];
-    if (printed.find("committed") != std::string::npos) ++event_counts_["(committed)"];
-    if (printed.find(" at ") != std::string::npos) ++event_counts_["(read answered)"];
-    if (printed.find("installed") != std::string::npos) ++event_counts_["(installed)"];
-    if (line.starts_with("propose-configuration") && printed.empty()) ++event_counts_["(reconfigured)"];
-    if (printed.find("fetch from") != std::string::npos) ++event_counts_["(fetched)"];
-    if (printed.find("BROKEN") != std::string::npos) violation_ = printed;
+    if (printed.find("committed") != std::string::npos) {
+      ++event_counts_["(committed)"];
+    }
+    if (printed.find(" at ") != std::string::npos) {
+      ++event_counts_["(read answered)"];
+    }
+    if (printed.find("installed") != std::string::npos) {
+      ++event_counts_["(installed)"];
+    }
+    if (line.starts_with("propose-configuration") && printed.empty()) {
+      ++event_counts_["(reconfigured)"];
+    }
+    if (printed.find("fetch from") != std::string::npos) {
+      ++event_counts_["(fetched)"];
+    }
+    if (printed.find("BROKEN") != std::string::npos) {
+      violation_ = printed;
+    }
     return printed;
   }
 
@@ -181,11 +232,15 @@ class RandomRun {
     while (chosen.size() < 2) {
       chosen.clear();
       for (const std::string& name : names_) {
-        if (random_.below(3) != 0) chosen.push_back(name);
+        if (random_.below(3) != 0) {
+          chosen.push_back(name);
+        }
       }
     }
     std::string text;
-    for (const std::string& name : chosen) text += (text.empty() ? "" : ",") + name;
+    for (const std::string& name : chosen) {
+      text += (text.empty() ? "" : ",") + name;
+    }
     return text;
   }
 
@@ -193,39 +248,84 @@ class RandomRun {
     const std::string name = any_node();
     const ScriptNode& node = cluster_.nodes().at(name);
     const std::uint64_t dice = random_.below(1000);
-    if (!node.core)
+    if (!node.core) {
       return dice < 150 ? fmt::format("restart {} lose={}", name, random_.below(4)) : "deliver count=2";
-    if (dice < 160) return "tick " + name;
-    if (dice < 380) return "output " + name;
-    if (dice < 530) return node.writes.empty() ? "output " + name : "persist " + name + " count=1";
-    if (dice < 760) return fmt::format("deliver count={}", 1 + random_.below(6));
-    if (dice < 800) return fmt::format("deliver to={} count=3", name);
-    if (dice < 860) return random_.below(fault_divisor_) == 0 ? random_fault(name, dice) : "deliver count=4";
+    }
+    if (dice < 160) {
+      return "tick " + name;
+    }
+    if (dice < 380) {
+      return "output " + name;
+    }
+    if (dice < 530) {
+      return node.writes.empty() ? "output " + name : "persist " + name + " count=1";
+    }
+    if (dice < 760) {
+      return fmt::format("deliver count={}", 1 + random_.below(6));
+    }
+    if (dice < 800) {
+      return fmt::format("deliver to={} count=3", name);
+    }
+    if (dice < 860) {
+      return random_.below(fault_divisor_) == 0 ? random_fault(name, dice) : "deliver count=4";
+    }
     return random_call(name, dice);
   }
 
   std::string random_fault(const std::string& name, std::uint64_t dice) {
-    if (dice < 815) return fmt::format("drop to={} count={}", name, 1 + random_.below(4));
-    if (dice < 825) return "duplicate from=" + name;
-    if (dice < 835) return "reorder to=" + name;
-    if (dice < 845) return fmt::format("crash {} stored={}", name, random_.below(3));
-    if (dice < 850) return "isolate " + name;
+    if (dice < 815) {
+      return fmt::format("drop to={} count={}", name, 1 + random_.below(4));
+    }
+    if (dice < 825) {
+      return "duplicate from=" + name;
+    }
+    if (dice < 835) {
+      return "reorder to=" + name;
+    }
+    if (dice < 845) {
+      return fmt::format("crash {} stored={}", name, random_.below(3));
+    }
+    if (dice < 850) {
+      return "isolate " + name;
+    }
     return "heal";
   }
 
   std::string random_call(const std::string& name, std::uint64_t dice) {
     const std::string other = any_node();
-    if (dice < 905) return fmt::format("propose {} p{} count={}", name, next_id_++, 1 + random_.below(4));
-    if (dice < 935) return fmt::format("read {} id={}", name, next_id_++);
-    if (dice < 945) return "heal";
-    if (dice < 955) return fmt::format("transfer {} to={}", name, other);
-    if (dice < 960) return "compact " + name + (random_.below(2) == 0 ? " disk=later" : "");
-    if (dice < 965) return "install " + name;
-    if (dice < 975) return "propose-configuration " + name + " voters=" + any_voters();
-    if (dice < 980) return fmt::format("apply {} hold={}", name, random_.below(2) == 0 ? "true" : "false");
-    if (dice < 985) return fmt::format("{} {}", random_.below(2) == 0 ? "forget-leader" : "campaign", name);
-    if (dice < 988) return fmt::format("{} {}", random_.below(2) == 0 ? "step-down" : "may-campaign", name);
-    if (dice < 991) return fmt::format("commit-news-may-wait {} allowed={}", name, random_.below(2) == 0);
+    if (dice < 905) {
+      return fmt::format("propose {} p{} count={}", name, next_id_++, 1 + random_.below(4));
+    }
+    if (dice < 935) {
+      return fmt::format("read {} id={}", name, next_id_++);
+    }
+    if (dice < 945) {
+      return "heal";
+    }
+    if (dice < 955) {
+      return fmt::format("transfer {} to={}", name, other);
+    }
+    if (dice < 960) {
+      return "compact " + name + (random_.below(2) == 0 ? " disk=later" : "");
+    }
+    if (dice < 965) {
+      return "install " + name;
+    }
+    if (dice < 975) {
+      return "propose-configuration " + name + " voters=" + any_voters();
+    }
+    if (dice < 980) {
+      return fmt::format("apply {} hold={}", name, random_.below(2) == 0 ? "true" : "false");
+    }
+    if (dice < 985) {
+      return fmt::format("{} {}", random_.below(2) == 0 ? "forget-leader" : "campaign", name);
+    }
+    if (dice < 988) {
+      return fmt::format("{} {}", random_.below(2) == 0 ? "step-down" : "may-campaign", name);
+    }
+    if (dice < 991) {
+      return fmt::format("commit-news-may-wait {} allowed={}", name, random_.below(2) == 0);
+    }
     return "fetch " + name;
   }
 
@@ -252,8 +352,12 @@ std::map<std::string, int> run_seeds(std::uint64_t first_seed, std::uint64_t see
     random_run.heal();
     EXPECT_EQ(random_run.violation(), "") << "healing, seed " << seed << "\n" << random_run.recent_trace();
     EXPECT_EQ(random_run.check_convergence(), "") << "seed " << seed << "\n" << random_run.recent_trace();
-    if (::testing::Test::HasFailure()) break;
-    for (const auto& [event, times] : random_run.event_counts()) totals[event] += times;
+    if (::testing::Test::HasFailure()) {
+      break;
+    }
+    for (const auto& [event, times] : random_run.event_counts()) {
+      totals[event] += times;
+    }
   }
   return totals;
 }

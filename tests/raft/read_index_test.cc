@@ -12,7 +12,9 @@ using testing::member;
 
 TEST(LeaderReads, ManyReadsShareOneRound) {
   LeaderReads reads;
-  for (std::uint64_t id = 1; id <= 1000; ++id) reads.add_local(id);
+  for (std::uint64_t id = 1; id <= 1000; ++id) {
+    reads.add_local(id);
+  }
   reads.add_remote({.from = member(2), .read_id = 7});
   EXPECT_TRUE(reads.wants_round());
   reads.start_round(1, Index(5));
@@ -56,7 +58,9 @@ TEST(LeaderReads, RepeatedRequestCountsOnce) {
   reads.add_remote({.from = member(3), .read_id = 7});
   EXPECT_EQ(reads.pending(), 2U);
   std::size_t failed = 0;
-  for (const ReadBatch& batch : reads.fail_all()) failed += batch.remote.size();
+  for (const ReadBatch& batch : reads.fail_all()) {
+    failed += batch.remote.size();
+  }
   EXPECT_EQ(failed, 2U);
   EXPECT_EQ(reads.pending(), 0U);
 }

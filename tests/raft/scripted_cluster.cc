@@ -32,13 +32,17 @@ Member parse_member(const std::string& word) {
 std::vector<std::string> split(const std::string& text, char separator) {
   std::vector<std::string> parts;
   std::istringstream in(text);
-  for (std::string part; std::getline(in, part, separator);) parts.push_back(part);
+  for (std::string part; std::getline(in, part, separator);) {
+    parts.push_back(part);
+  }
   return parts;
 }
 
 std::vector<Member> parse_members(const std::string& text) {
   std::vector<Member> members;
-  for (const std::string& word : split(text, ',')) members.push_back(parse_member(word));
+  for (const std::string& word : split(text, ',')) {
+    members.push_back(parse_member(word));
+  }
   return members;
 }
 
@@ -88,12 +92,16 @@ std::uint64_t Command::number(const std::string& key, std::uint64_t fallback) co
 }
 
 void ScriptDisk::store(const StorageBatch& batch) {
-  if (batch.hard_state) hard_state = *batch.hard_state;
+  if (batch.hard_state) {
+    hard_state = *batch.hard_state;
+  }
   if (batch.installed) {
     const bool keeps = std::ranges::any_of(entries_, [&](const Entry& entry) {
       return entry.index == batch.installed->index && entry.term == batch.installed->term;
     });
-    if (!keeps) entries_.clear();
+    if (!keeps) {
+      entries_.clear();
+    }
     compact(*batch.installed);
   }
   for (const Entry& entry : batch.entries) {
@@ -127,12 +135,18 @@ std::vector<Entry> ScriptDisk::read(Index first, std::size_t max_size_bytes) con
   std::vector<Entry> found;
   std::size_t size_bytes = 0;
   for (const Entry& entry : entries_) {
-    if (entry.index < first) continue;
+    if (entry.index < first) {
+      continue;
+    }
     size_bytes += entry_size_bytes(entry);
-    if (!found.empty() && size_bytes > max_size_bytes) break;
+    if (!found.empty() && size_bytes > max_size_bytes) {
+      break;
+    }
     found.push_back(entry);
   }
-  if (!found.empty() && found.front().index != first) found.clear();
+  if (!found.empty() && found.front().index != first) {
+    found.clear();
+  }
   return found;
 }
 
@@ -181,29 +195,41 @@ const std::map<std::string, ScriptedCluster::Handler>& ScriptedCluster::handlers
 std::string ScriptedCluster::run(const std::string& line) {
   const Command command = Command::parse(line);
   const auto handler = handlers().find(command.name);
-  if (handler == handlers().end()) throw std::invalid_argument("no such command: " + command.name);
+  if (handler == handlers().end()) {
+    throw std::invalid_argument("no such command: " + command.name);
+  }
   std::string printed = (this->*handler->second)(command);
-  if (command.has("quiet")) printed.clear();
+  if (command.has("quiet")) {
+    printed.clear();
+  }
   return printed + check_invariants();
 }
 
 ScriptNode& ScriptedCluster::node(const std::string& word) {
   const auto found = nodes_.find(word);
-  if (found == nodes_.end()) throw std::invalid_argument("no such node: " + word);
+  if (found == nodes_.end()) {
+    throw std::invalid_argument("no such node: " + word);
+  }
   return found->second;
 }
 
 Core& ScriptedCluster::core(const std::string& word) {
   ScriptNode& named = node(word);
-  if (!named.core) throw std::invalid_argument("crashed: " + word);
+  if (!named.core) {
+    throw std::invalid_argument("crashed: " + word);
+  }
   return *named.core;
 }
 
 std::vector<std::string> ScriptedCluster::names(const Command& command) const {
-  if (!command.words.empty()) return command.words;
+  if (!command.words.empty()) {
+    return command.words;
+  }
   std::vector<std::string> all;
   for (const auto& [name, node] : nodes_) {
-    if (node.core) all.push_back(name);
+    if (node.core) {
+      all.push_back(name);
+    }
   }
   return all;
 }
@@ -283,7 +309,9 @@ void ScriptedCluster::start(ScriptNode& started, std::uint64_t seed) const {
 // Completes the write of the oldest pending batch, without notifying the core.
 void ScriptedCluster::store(ScriptNode& node) {
   node.disk.store(node.writes.front());
-  if (node.writes.front().installed) node.applied_before_install.reset();
+  if (node.writes.front().installed) {
+    node.applied_before_install.reset();
+  }
   node.writes.pop_front();
 }
 
@@ -327,12 +355,21 @@ std::string ScriptedCluster::restart(const Command& command) {
 // Handles the commands that map directly to one method of Core, such as `campaign 1` and `transfer 1 to=2`.
 std::string ScriptedCluster::call(const Command& command) {
   Core& called = core(command.words.at(0));
-  if (command.name == "campaign") called.campaign();
-  if (command.name == "forget-leader") called.forget_leader();
-  if (command.name == "step-down") called.step_down();
-  if (command.name == "commit-news-may-wait")
+  if (command.name == "campaign") {
+    called.campaign();
+  }
+  if (command.name == "forget-leader") {
+    called.forget_leader();
+  }
+  if (command.name == "step-down") {
+    called.step_down();
+  }
+  if (command.name == "commit-news-may-wait") {
     called.commit_news_may_wait(command.text("allowed", "true") == "true");
-  if (command.name == "may-campaign") called.may_campaign(command.text("allowed", "true") == "true");
+  }
+  if (command.name == "may-campaign") {
+    called.may_campaign(command.text("allowed", "true") == "true");
+  }
   if (command.name == "transfer") {
     called.transfer_leadership(parse_member(command.text("to", "")), command.has("by_order"));
   }
@@ -359,7 +396,9 @@ std::string ScriptedCluster::propose(const Command& command) {
     std::string text = count > 1 ? fmt::format("{}{}", name, i) : name;
     text.resize(std::max<std::size_t>(text.size(), command.number("size", 0)), '.');
     const auto index = core(command.words.at(0)).propose(Payload(text));
-    if (!index) printed += "refused: " + describe(index.error()) + "\n";
+    if (!index) {
+      printed += "refused: " + describe(index.error()) + "\n";
+    }
   }
   return printed;
 }
@@ -374,7 +413,9 @@ std::string ScriptedCluster::propose_configuration(const Command& command) {
 // `tick 1 [times=N]` advances the clocks of the given nodes.
 std::string ScriptedCluster::tick(const Command& command) {
   for (const std::string& name : names(command)) {
-    for (std::uint64_t i = 0; i < command.number("times", 1); ++i) core(name).tick();
+    for (std::uint64_t i = 0; i < command.number("times", 1); ++i) {
+      core(name).tick();
+    }
   }
   return "";
 }
@@ -387,15 +428,21 @@ std::string ScriptedCluster::tick(const Command& command) {
 std::string ScriptedCluster::compact(const Command& command) {
   ScriptNode& compacting = node(command.words.at(0));
   Index index(command.number("index", compacting.applied_index.value()));
-  if (command.has("waits")) index = std::min(index, compacting.core->needed_after_snapshot().value_or(index));
-  if (index <= compacting.disk.compaction.index) return "";
+  if (command.has("waits")) {
+    index = std::min(index, compacting.core->needed_after_snapshot().value_or(index));
+  }
+  if (index <= compacting.disk.compaction.index) {
+    return "";
+  }
   const CompactionPoint point{.index = index,
                               .term = compacting.core->term_at(index).value(),
                               .configuration = compacting.core->configuration_at(index),
                               .founding = bootstrap_record_,
                               .state_file = "state of " + command.words.at(0)};
   compacting.core->compacted(point);
-  if (!command.has("disk")) compacting.disk.compact(point);
+  if (!command.has("disk")) {
+    compacting.disk.compact(point);
+  }
   return "";
 }
 
@@ -403,24 +450,35 @@ std::string ScriptedCluster::compact(const Command& command) {
 // then requested. With `as_of`, the snapshot is at index N, which may be later than the index in the offer.
 std::string ScriptedCluster::install(const Command& command) {
   ScriptNode& installing = node(command.words.at(0));
-  if (!installing.snapshot) return "nothing was offered\n";
+  if (!installing.snapshot) {
+    return "nothing was offered\n";
+  }
   SnapshotWanted wanted = *std::exchange(installing.snapshot, std::nullopt);
-  if (wanted.point.founding != bootstrap_record_)
+  if (wanted.point.founding != bootstrap_record_) {
     return "BROKEN: the snapshot offer lacks the bootstrap record\n";
-  if (!wanted.point.state_file.empty()) return "BROKEN: the snapshot offer names another node's state file\n";
+  }
+  if (!wanted.point.state_file.empty()) {
+    return "BROKEN: the snapshot offer names another node's state file\n";
+  }
   if (command.has("as_of")) {
     const Core& source = core(std::to_string(wanted.from.id.value()));
     wanted.point.index = Index(command.number("as_of", 0));
     wanted.point.term = source.term_at(wanted.point.index).value();
     wanted.point.configuration = source.configuration_at(wanted.point.index);
   }
-  if (!installing.core->install(wanted.point)) return "no longer wanted\n";
+  if (!installing.core->install(wanted.point)) {
+    return "no longer wanted\n";
+  }
   std::erase_if(installing.applied,
                 [&](const Entry& entry) { return entry.index > installing.applied_index; });
-  if (!installing.applied_before_install) installing.applied_before_install = installing.applied;
+  if (!installing.applied_before_install) {
+    installing.applied_before_install = installing.applied;
+  }
   installing.applied.clear();
   for (const auto& [index, entry] : committed_) {
-    if (index <= wanted.point.index) installing.applied.push_back(entry);
+    if (index <= wanted.point.index) {
+      installing.applied.push_back(entry);
+    }
   }
   installing.applied_index = wanted.point.index;
   return "";
@@ -430,7 +488,9 @@ std::string ScriptedCluster::install(const Command& command) {
 // does not complete them.
 std::string ScriptedCluster::fetch(const Command& command) {
   ScriptNode& reading = node(command.words.at(0));
-  if (command.has("hold")) reading.holds_fetches = command.text("hold", "") == "true";
+  if (command.has("hold")) {
+    reading.holds_fetches = command.text("hold", "") == "true";
+  }
   for (const FetchRequest& request : std::exchange(reading.fetches, {})) {
     reading.core->fetched(request, reading.disk.read(request.first, request.max_size_bytes));
   }
@@ -454,7 +514,9 @@ std::string ScriptedCluster::take_messages(ScriptNode& from, Output& output) {
 // and applies its committed entries.
 std::string ScriptedCluster::take_output(ScriptNode& from) {
   Output output = from.core->take_output();
-  if (output.empty()) return "";
+  if (output.empty()) {
+    return "";
+  }
   std::string printed = describe(from.config.self) + " output:\n";
   if (output.leadership_changed) {
     const auto leader = from.core->leader();
@@ -469,7 +531,9 @@ std::string ScriptedCluster::take_output(ScriptNode& from) {
   for (const Entry& entry : output.committed) {
     printed += "  committed " + describe(entry) + "\n";
     const auto [known, is_new] = committed_.emplace(entry.index, entry);
-    if (!is_new && known->second != entry) printed += "  BROKEN: two entries were committed at one index\n";
+    if (!is_new && known->second != entry) {
+      printed += "  BROKEN: two entries were committed at one index\n";
+    }
     from.applied.push_back(entry);
   }
   if (!output.committed.empty() && !from.holds_apply) {
@@ -478,7 +542,9 @@ std::string ScriptedCluster::take_output(ScriptNode& from) {
   }
   for (const ReadReady& read : output.reads) {
     const Index acknowledged = reads_[{describe(from.config.self).substr(1), read.read_id}];
-    if (read.index && *read.index < acknowledged) printed += "  BROKEN: a stale read\n";
+    if (read.index && *read.index < acknowledged) {
+      printed += "  BROKEN: a stale read\n";
+    }
     printed += read.index ? fmt::format("  read {} at {}\n", read.read_id, read.index->value())
                           : fmt::format("  read {} failed\n", read.read_id);
   }
@@ -496,7 +562,9 @@ std::string ScriptedCluster::take_output(ScriptNode& from) {
 
 std::string ScriptedCluster::output(const Command& command) {
   std::string printed;
-  for (const std::string& name : names(command)) printed += take_output(node(name));
+  for (const std::string& name : names(command)) {
+    printed += take_output(node(name));
+  }
   return printed.empty() ? "nothing\n" : printed;
 }
 
@@ -506,7 +574,9 @@ std::string ScriptedCluster::persist(const Command& command) {
   for (const std::string& name : names(command)) {
     ScriptNode& writing = node(name);
     for (std::uint64_t left = command.number("count", writing.writes.size()); left > 0; --left) {
-      if (writing.writes.empty()) throw std::invalid_argument("too few pending batches: " + name);
+      if (writing.writes.empty()) {
+        throw std::invalid_argument("too few pending batches: " + name);
+      }
       const std::uint64_t number = writing.writes.front().number;
       store(writing);
       writing.core->persisted(number);
@@ -527,17 +597,27 @@ std::string ScriptedCluster::report_persisted(const Command& command) {
 // snapshot is installed, or `hold=false` ends the hold.
 std::string ScriptedCluster::apply(const Command& command) {
   ScriptNode& applying = node(command.words.at(0));
-  if (command.has("hold")) applying.holds_apply = command.text("hold", "") == "true";
+  if (command.has("hold")) {
+    applying.holds_apply = command.text("hold", "") == "true";
+  }
   const Index given = applying.core->machine().unapplied.last_delivered();
-  if (command.has("up_to")) applying.applied_index = Index(command.number("up_to", 0));
-  if (!applying.holds_apply) applying.applied_index = given;
+  if (command.has("up_to")) {
+    applying.applied_index = Index(command.number("up_to", 0));
+  }
+  if (!applying.holds_apply) {
+    applying.applied_index = given;
+  }
   applying.core->applied(applying.applied_index);
   return "";
 }
 
 bool ScriptedCluster::matches(const Message& message, const Command& command) const {
-  if (command.has("from") && message.from != parse_member(command.text("from", ""))) return false;
-  if (command.has("to") && message.to != parse_member(command.text("to", ""))) return false;
+  if (command.has("from") && message.from != parse_member(command.text("from", ""))) {
+    return false;
+  }
+  if (command.has("to") && message.to != parse_member(command.text("to", ""))) {
+    return false;
+  }
   if (command.has("kind")) {
     const std::string words = describe(message);
     const std::string kind = " " + command.text("kind", "") + " ";
@@ -560,8 +640,9 @@ std::string ScriptedCluster::deliver(const Command& command) {
     }
     --left;
     printed += "deliver " + describe(message) + "\n";
-    if (const auto to = nodes_.find(name); to != nodes_.end() && to->second.core)
+    if (const auto to = nodes_.find(name); to != nodes_.end() && to->second.core) {
       to->second.core->step(message);
+    }
   }
   return printed;
 }
@@ -570,7 +651,9 @@ std::string ScriptedCluster::drop(const Command& command) {
   std::string printed;
   std::uint64_t left = command.number("count", network_.size());
   std::erase_if(network_, [&](const Message& message) {
-    if (left == 0 || !matches(message, command)) return false;
+    if (left == 0 || !matches(message, command)) {
+      return false;
+    }
     --left;
     printed += "drop " + describe(message) + "\n";
     return true;
@@ -582,7 +665,9 @@ std::string ScriptedCluster::drop(const Command& command) {
 std::string ScriptedCluster::reorder(const Command& command) {
   std::vector<std::size_t> positions;
   for (std::size_t i = 0; i < network_.size(); ++i) {
-    if (matches(network_[i], command)) positions.push_back(i);
+    if (matches(network_[i], command)) {
+      positions.push_back(i);
+    }
   }
   for (std::size_t i = 0; i < positions.size() / 2; ++i) {
     std::swap(network_[positions[i]], network_[positions[positions.size() - 1 - i]]);
@@ -601,7 +686,9 @@ std::string ScriptedCluster::duplicate(const Command& command) {
 
 // `isolate 1` drops all messages to and from the node, including queued messages. `heal` ends all isolation.
 std::string ScriptedCluster::isolate(const Command& command) {
-  if (command.name == "heal") isolated_.clear();
+  if (command.name == "heal") {
+    isolated_.clear();
+  }
   for (const std::string& name : command.words) {
     const NodeId id = node(name).config.self.id;
     isolated_.insert(id);
@@ -623,7 +710,9 @@ std::string ScriptedCluster::stabilize(const Command& command) {
   const auto leads = [&](const std::string& name) { return core(name).role() == Role::leader; };
   const auto leaders_before = std::ranges::count_if(among, leads);
   for (int round = 0; round < 1000; ++round) {
-    if (command.has("until") && std::ranges::count_if(among, leads) > leaders_before) return printed;
+    if (command.has("until") && std::ranges::count_if(among, leads) > leaders_before) {
+      return printed;
+    }
     bool moved = false;
     for (const std::string& name : among) {
       ScriptNode& moving = node(name);
@@ -635,7 +724,9 @@ std::string ScriptedCluster::stabilize(const Command& command) {
         store(moving);
         moving.core->persisted(number);
       }
-      if (moving.holds_fetches) continue;
+      if (moving.holds_fetches) {
+        continue;
+      }
       for (const FetchRequest& request : std::exchange(moving.fetches, {})) {
         moved = true;
         moving.core->fetched(request, moving.disk.read(request.first, request.max_size_bytes));
@@ -650,7 +741,9 @@ std::string ScriptedCluster::stabilize(const Command& command) {
       moved = true;
       core(describe(message.to).substr(1)).step(message);
     }
-    if (!moved) return printed.empty() ? "nothing\n" : printed;
+    if (!moved) {
+      return printed.empty() ? "nothing\n" : printed;
+    }
   }
   return printed + "BROKEN: it never comes to rest\n";
 }
@@ -662,30 +755,41 @@ std::string ScriptedCluster::stabilize(const Command& command) {
 std::string ScriptedCluster::show(const Command& command) {
   std::string printed;
   if (command.name == "network") {
-    for (const Message& message : network_) printed += describe(message) + "\n";
+    for (const Message& message : network_) {
+      printed += describe(message) + "\n";
+    }
     return printed.empty() ? "empty\n" : printed;
   }
   for (const std::string& name : names(command)) {
     ScriptNode& shown = node(name);
     const std::string self = describe(shown.config.self);
-    if (command.name == "status") printed += self + ": " + describe(shown.core->status()) + "\n";
-    if (command.name == "progress") printed += describe_progress(*shown.core);
+    if (command.name == "status") {
+      printed += self + ": " + describe(shown.core->status()) + "\n";
+    }
+    if (command.name == "progress") {
+      printed += describe_progress(*shown.core);
+    }
     if (command.name == "disk") {
       printed += self + ": " + describe(shown.disk.hard_state) + "\n";
-      for (const Entry& entry : shown.disk.entries()) printed += "  " + describe(entry) + "\n";
+      for (const Entry& entry : shown.disk.entries()) {
+        printed += "  " + describe(entry) + "\n";
+      }
     }
     if (command.name == "applied") {
       printed += self + ":";
       for (const Entry& entry : shown.applied) {
-        if (entry.kind == EntryKind::command) printed += " " + describe(entry);
+        if (entry.kind == EntryKind::command) {
+          printed += " " + describe(entry);
+        }
       }
       printed += "\n";
     }
     if (command.name == "log") {
       printed += self + ":";
       for (Index at(1); at <= shown.core->last_index(); at = at.next()) {
-        if (const auto term = shown.core->term_at(at))
+        if (const auto term = shown.core->term_at(at)) {
           printed += fmt::format(" {}/{}", at.value(), term->value());
+        }
       }
       printed += "\n";
     }
@@ -702,8 +806,12 @@ void ScriptedCluster::check_log_matching(const Core& one, const Core& other, std
   for (Index at = std::min(one.last_index(), other.last_index()); !at.is_none(); at = previous_index(at)) {
     const auto left = one.term_at(at);
     const auto right = other.term_at(at);
-    if (!left || !right) return;
-    if (agreed && *left != *right) violations += fmt::format("BROKEN: logs do not match at {}\n", at.value());
+    if (!left || !right) {
+      return;
+    }
+    if (agreed && *left != *right) {
+      violations += fmt::format("BROKEN: logs do not match at {}\n", at.value());
+    }
     agreed = agreed || *left == *right;
   }
 }
@@ -711,9 +819,12 @@ void ScriptedCluster::check_log_matching(const Core& one, const Core& other, std
 std::string ScriptedCluster::check_invariants() {
   std::string violations;
   for (const auto& [name, node] : nodes_) {
-    if (!node.core) continue;
-    for (const std::string& rule : broken_invariants(*node.core))
+    if (!node.core) {
+      continue;
+    }
+    for (const std::string& rule : broken_invariants(*node.core)) {
       violations += "BROKEN at " + name + ": " + rule + "\n";
+    }
     if (const auto previous = previous_cores_.find(name); previous != previous_cores_.end()) {
       for (const std::string& rule : broken_changes(previous->second, *node.core)) {
         violations += "BROKEN at " + name + ": " + rule + "\n";
@@ -722,15 +833,22 @@ std::string ScriptedCluster::check_invariants() {
     previous_cores_.insert_or_assign(name, *node.core);
     if (node.core->role() == Role::leader) {
       const auto [leader, is_new] = leaders_.emplace(node.core->term(), node.config.self);
-      if (leader->second != node.config.self) violations += "BROKEN: two leaders in one term\n";
+      if (leader->second != node.config.self) {
+        violations += "BROKEN: two leaders in one term\n";
+      }
       for (const auto& [index, entry] : committed_) {
-        if (!is_new || index < node.core->machine().log.compaction().index) continue;
-        if (node.core->term_at(index) != entry.term)
+        if (!is_new || index < node.core->machine().log.compaction().index) {
+          continue;
+        }
+        if (node.core->term_at(index) != entry.term) {
           violations += "BROKEN: a new leader lacks a committed entry\n";
+        }
       }
     }
     for (const auto& [other_name, other] : nodes_) {
-      if (other.core && name < other_name) check_log_matching(*node.core, *other.core, violations);
+      if (other.core && name < other_name) {
+        check_log_matching(*node.core, *other.core, violations);
+      }
     }
   }
   return violations;

@@ -17,7 +17,9 @@ inline Member member(std::uint32_t id, std::uint64_t incarnation = 1) {
 
 inline std::vector<Member> members(std::initializer_list<std::uint32_t> ids) {
   std::vector<Member> result;
-  for (const std::uint32_t id : ids) result.push_back(member(id));
+  for (const std::uint32_t id : ids) {
+    result.push_back(member(id));
+  }
   return result;
 }
 

@@ -34,7 +34,9 @@ Step store(const std::vector<raft::StorageBatch>& batches) {
   return {.on_log = [batches](Log& log) { return log.append_all(batches); },
           .on_model =
               [batches](Model& model) {
-                for (const raft::StorageBatch& batch : batches) model.apply(batch);
+                for (const raft::StorageBatch& batch : batches) {
+                  model.apply(batch);
+                }
               }};
 }
 
@@ -81,7 +83,9 @@ struct AllowedContents {
 AllowedContents run_workload(FaultyFileSystem& disk, std::uint64_t seed) {
   AllowedContents allowed;
   auto opened = Log::open(disk, kFolder, options(seed));
-  if (!opened) return allowed;
+  if (!opened) {
+    return allowed;
+  }
   for (const Step& step : workload()) {
     step.on_model(allowed.with_pending_step);
     if (!step.on_log(opened->log)) {
@@ -212,7 +216,9 @@ TEST(LogCrash, J17_zeroed_torn_tail_is_durable_before_next_append) {
     {
       auto [log, recovered] = must_open(disk, options(seed + 2));
       model = content_of(log, recovered);
-      if (recovered.dropped_torn_tail) ++tails;
+      if (recovered.dropped_torn_tail) {
+        ++tails;
+      }
       const raft::StorageBatch next = batch({entry(model.last().value() + 1, 1, std::string(3500, 'n'))});
       ASSERT_TRUE(log.append(next));
       model.apply(next);
@@ -271,7 +277,9 @@ class BuggyFileSystem : public FileSystem {
 
  private:
   DiskResult<std::unique_ptr<File>> wrap(DiskResult<std::unique_ptr<File>> file) const {
-    if (!file) return file;
+    if (!file) {
+      return file;
+    }
     return std::make_unique<BuggyFile>(std::move(*file), bug_);
   }
   FileSystem& files_;
@@ -321,7 +329,9 @@ int count_recovered_then_lost(Bug bug) {
     }
     disk.crash();
     const auto again = Log::open(files, kFolder, small_options());
-    if (!again || again->recovered.log.last < reported) ++lost;
+    if (!again || again->recovered.log.last < reported) {
+      ++lost;
+    }
   }
   return lost;
 }
@@ -352,7 +362,9 @@ TEST(LogCrash, PlantedBugDiskThatLiesAboutSyncsIsCaught) {
     disk.crash();
     disk.lie_about_syncs(false);
     const auto [log, recovered] = must_open(disk);
-    if (recovered.log.last < raft::Index(2)) ++lost;
+    if (recovered.log.last < raft::Index(2)) {
+      ++lost;
+    }
   }
   EXPECT_GT(lost, 0);
 }
@@ -366,7 +378,9 @@ DiskResult<void> run_with_retries(Log& log, const Step& step, bool seals_between
   DiskResult<void> done = step.on_log(log);
   for (int times = 0; times < 20 && !done && done.error().is_transient(); ++times) {
     if (seals_between) {
-      if (const auto sealed = log.seal(); !sealed && !sealed.error().is_transient()) return sealed;
+      if (const auto sealed = log.seal(); !sealed && !sealed.error().is_transient()) {
+        return sealed;
+      }
     }
     done = step.on_log(log);
   }
@@ -388,8 +402,12 @@ TEST(LogCrash, F_no_space_at_any_operation_is_retried) {
       AllowedContents allowed;
       {
         auto [log, recovered] = must_open(disk, options(seed));
-        for (std::uint64_t i = 0; i < in_a_row; ++i) disk.inject(DiskFault::out_of_space, k + i);
-        if (variant >= 6) disk.inject(DiskFault::power_fails, k + in_a_row + seed % 7);
+        for (std::uint64_t i = 0; i < in_a_row; ++i) {
+          disk.inject(DiskFault::out_of_space, k + i);
+        }
+        if (variant >= 6) {
+          disk.inject(DiskFault::power_fails, k + in_a_row + seed % 7);
+        }
         for (const Step& step : workload()) {
           step.on_model(allowed.with_pending_step);
           const auto done = run_with_retries(log, step, variant % 2 == 1);
@@ -420,7 +438,9 @@ TEST(LogCrash, F_no_space_then_a_restart_then_space_again) {
       auto [log, recovered] = must_open(disk, options(1));
       for (std::uint64_t index = 1; index < 200; ++index) {
         const raft::StorageBatch next = batch({entry(index, 1, std::string(500 - index % 60 * 8, 'f'))});
-        if (!log.append(next)) break;
+        if (!log.append(next)) {
+          break;
+        }
         model.apply(next);
       }
     }
@@ -491,7 +511,9 @@ TEST(LogCrash, J18_overwritten_entries_do_not_reappear_when_segments_are_deleted
 std::vector<Step> steps_between_deletions() {
   const auto delete_segment = [](Log& log) -> DiskResult<void> {
     const auto deleted = log.delete_compacted_segment();
-    if (!deleted) return std::unexpected(deleted.error());
+    if (!deleted) {
+      return std::unexpected(deleted.error());
+    }
     EXPECT_TRUE(*deleted) << "the workload has run out of covered segments";
     return {};
   };
@@ -535,7 +557,9 @@ TEST(LogCrash, AppendsBetweenSegmentDeletionsSurviveAPowerFailureAtEveryOperatio
         step.on_model(allowed.with_pending_step);
         return step.on_log(log).has_value();
       });
-      if (finished) allowed.acknowledged = allowed.with_pending_step;
+      if (finished) {
+        allowed.acknowledged = allowed.with_pending_step;
+      }
     }
     disk.clear_faults();
     disk.crash();
@@ -632,7 +656,9 @@ TEST(LogCrash, FolderWithoutSegmentsGetsNewIncarnationDespiteOtherFiles) {
     const auto [log, recovered] = must_open(disk, options(1));
     first = recovered.incarnation;
   }
-  for (const std::string& path : disk.files()) disk.remove_durably(path);
+  for (const std::string& path : disk.files()) {
+    disk.remove_durably(path);
+  }
   disk.set_content(kFolder + "/state.db", "other files are left");
   const auto [log, recovered] = must_open(disk, options(2));
   EXPECT_TRUE(recovered.is_new);

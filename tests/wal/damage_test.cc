@@ -33,7 +33,9 @@ struct BatchLocation {
 std::vector<BatchLocation> batches_of(const Image& image) {
   std::vector<BatchLocation> batches;
   for (const auto& [path, content] : image) {
-    if (!is_segment(path)) continue;
+    if (!is_segment(path)) {
+      continue;
+    }
     const auto header = decode_segment_header(content);
     EXPECT_TRUE(header);
     std::uint64_t at = kSegmentHeaderBytes;
@@ -60,7 +62,9 @@ std::map<std::string, raft::Index> last_index_by_file(const Image& image) {
     }
   }
   raft::Index before;
-  for (const auto& [path, content] : image) before = last.try_emplace(path, before).first->second;
+  for (const auto& [path, content] : image) {
+    before = last.try_emplace(path, before).first->second;
+  }
   return last;
 }
 
@@ -151,7 +155,9 @@ TEST(LogDamage, F_file_truncated_at_every_length_or_grown_is_damage) {
   const SampleLog sample = make_sample_log();
   for (const auto& [path, content] : sample.image) {
     for (std::size_t size = 0; size <= content.size() + 1; ++size) {
-      if (size == content.size()) continue;
+      if (size == content.size()) {
+        continue;
+      }
       Image image = sample.image;
       image[path].resize(size);
       sim::FaultyFileSystem disk(3);
@@ -169,13 +175,17 @@ TEST(LogDamage, J17_detects_lost_segments) {
   const SampleLog sample = make_sample_log();
   std::vector<std::string> paths;
   for (const auto& [path, content] : sample.image) {
-    if (is_segment(path)) paths.push_back(path);
+    if (is_segment(path)) {
+      paths.push_back(path);
+    }
   }
   ASSERT_LE(paths.size(), 8);
   for (std::uint64_t lost = 1; lost < (1ULL << paths.size()); ++lost) {
     Image image = sample.image;
     for (std::size_t i = 0; i < paths.size(); ++i) {
-      if ((lost >> i & 1) != 0) image.erase(paths[i]);
+      if ((lost >> i & 1) != 0) {
+        image.erase(paths[i]);
+      }
     }
     sim::FaultyFileSystem disk(3);
     make_data_folder(disk);
@@ -394,9 +404,15 @@ Image rebuild_with_changed_record(const Image& image, std::mt19937_64& random) {
     if (record.type == RecordType::entry && (i != changed || random() % 2 == 0)) {
       auto made = *decode_entry(record);
       if (i == changed) {
-        if (random() % 2 == 0) made.index = raft::Index(made.index.value() + random() % 5 - 2);
-        if (random() % 2 == 0) made.term = raft::Term(made.term.value() + random() % 3 - 1);
-        if (random() % 3 == 0) made.kind = static_cast<raft::EntryKind>(random() % 7);
+        if (random() % 2 == 0) {
+          made.index = raft::Index(made.index.value() + random() % 5 - 2);
+        }
+        if (random() % 2 == 0) {
+          made.term = raft::Term(made.term.value() + random() % 3 - 1);
+        }
+        if (random() % 3 == 0) {
+          made.kind = static_cast<raft::EntryKind>(random() % 7);
+        }
       }
       builder.add(made);
       continue;
@@ -407,13 +423,19 @@ Image rebuild_with_changed_record(const Image& image, std::mt19937_64& random) {
       for (std::uint64_t flips = random() % 3; flips > 0 && !body.empty(); --flips) {
         body[random() % body.size()] = static_cast<char>(random() % 4 == 0 ? random() : random() % 6);
       }
-      if (random() % 4 == 0) body.resize(random() % (body.size() + 9));
-      if (random() % 6 == 0) type = static_cast<RecordType>(random() % 9);
+      if (random() % 4 == 0) {
+        body.resize(random() % (body.size() + 9));
+      }
+      if (random() % 6 == 0) {
+        type = static_cast<RecordType>(random() % 9);
+      }
     }
     builder.add(type, body);
   }
   const std::string bytes(builder.finish(salt, chosen.begin, batch->number));
-  if (chosen.begin + bytes.size() <= content.size()) content.replace(chosen.begin, bytes.size(), bytes);
+  if (chosen.begin + bytes.size() <= content.size()) {
+    content.replace(chosen.begin, bytes.size(), bytes);
+  }
   return rebuilt;
 }
 
@@ -452,7 +474,9 @@ TEST(LogDamage, MangledFilesNeverGiveWrongContent) {
     Image image = sample.image;
     auto file = std::next(image.begin(), static_cast<std::ptrdiff_t>(random() % image.size()));
     std::string& content = file->second;
-    if (content.empty()) continue;
+    if (content.empty()) {
+      continue;
+    }
     const std::size_t granularity = random() % 2 == 0 ? 512 : 8;
     const std::size_t block_count = content.size() / granularity;
     const std::size_t at = random() % block_count * granularity;
@@ -471,7 +495,9 @@ TEST(LogDamage, MangledFilesNeverGiveWrongContent) {
         break;
       }
       default:
-        for (std::size_t i = 0; i < granularity; ++i) content[at + i] = static_cast<char>(random());
+        for (std::size_t i = 0; i < granularity; ++i) {
+          content[at + i] = static_cast<char>(random());
+        }
     }
     sim::FaultyFileSystem disk(3);
     const auto opened = open_image(disk, image);

@@ -27,7 +27,9 @@ class PosixFileTest : public ::testing::Test {
 
 std::string random_text(std::mt19937_64& random, std::size_t size_bytes) {
   std::string text(size_bytes, '\0');
-  for (char& c : text) c = static_cast<char>('a' + random() % 26);
+  for (char& c : text) {
+    c = static_cast<char>('a' + random() % 26);
+  }
   return text;
 }
 

@@ -24,8 +24,12 @@ struct Model {
   [[nodiscard]] raft::Index last() const { return entries.empty() ? compaction.index : entries.back().index; }
 
   void apply(const raft::StorageBatch& batch) {
-    if (batch.hard_state) hard_state = *batch.hard_state;
-    if (batch.installed) compact(*batch.installed);
+    if (batch.hard_state) {
+      hard_state = *batch.hard_state;
+    }
+    if (batch.installed) {
+      compact(*batch.installed);
+    }
     for (const raft::Entry& entry : batch.entries) {
       std::erase_if(entries, [&](const raft::Entry& old) { return old.index >= entry.index; });
       entries.push_back(entry);
@@ -46,8 +50,9 @@ struct Model {
 inline std::ostream& operator<<(std::ostream& out, const Model& model) {
   out << "term " << model.hard_state.term.value() << ", compacted to " << model.compaction.index.value()
       << ", entries";
-  for (const raft::Entry& entry : model.entries)
+  for (const raft::Entry& entry : model.entries) {
     out << ' ' << entry.index.value() << '/' << entry.term.value();
+  }
   return out;
 }
 
@@ -83,13 +88,17 @@ using Image = std::map<std::string, std::string>;
 
 inline Image image_of(const sim::FaultyFileSystem& disk) {
   Image image;
-  for (const std::string& path : disk.files()) image[path] = disk.content(path);
+  for (const std::string& path : disk.files()) {
+    image[path] = disk.content(path);
+  }
   return image;
 }
 
 inline void restore_image(sim::FaultyFileSystem& disk, const Image& image) {
   make_data_folder(disk);
-  for (const auto& [path, content] : image) disk.set_content(path, content);
+  for (const auto& [path, content] : image) {
+    disk.set_content(path, content);
+  }
 }
 
 // A sample log of a few small segments. It has votes, overwritten entries, configurations, batches of

@@ -155,7 +155,9 @@ TEST_F(LogOnDisk, ReadsAreConsistentDuringConcurrentWrites) {
         ASSERT_EQ((*entries)[i].data.view(), std::to_string((*entries)[i].term.value()));
         ASSERT_TRUE(i == 0 || (*entries)[i].term >= (*entries)[i - 1].term);
       }
-      if (!entries->empty()) ++reads;
+      if (!entries->empty()) {
+        ++reads;
+      }
     }
   });
   std::uint64_t term = 1;
@@ -169,7 +171,9 @@ TEST_F(LogOnDisk, ReadsAreConsistentDuringConcurrentWrites) {
       last -= 3;
     }
     std::vector<raft::Entry> entries;
-    for (int i = 0; i < 5; ++i) entries.push_back(entry(++last, term, std::to_string(term)));
+    for (int i = 0; i < 5; ++i) {
+      entries.push_back(entry(++last, term, std::to_string(term)));
+    }
     ASSERT_TRUE(log.append(batch(std::move(entries))));
     newest = last;
     if (round % 50 == 49) {
@@ -190,7 +194,9 @@ TEST(Log, SyncsOncePerAppendAndNeverForAnEmptyOne) {
   const std::uint64_t before = log.sync_count();
   const std::uint64_t disk_before = disk.sync_count();
   std::vector<raft::StorageBatch> batches;
-  for (std::uint64_t index = 1; index <= 20; ++index) batches.push_back(batch({entry(index, 1, "x")}));
+  for (std::uint64_t index = 1; index <= 20; ++index) {
+    batches.push_back(batch({entry(index, 1, "x")}));
+  }
   batches.push_back(vote(2, 1));
   ASSERT_TRUE(log.append_all(batches));
   EXPECT_EQ(log.sync_count() - before, 1);
@@ -198,7 +204,9 @@ TEST(Log, SyncsOncePerAppendAndNeverForAnEmptyOne) {
   ASSERT_TRUE(log.append_all({}));
   ASSERT_TRUE(log.append(raft::StorageBatch{}));
   EXPECT_EQ(disk.sync_count() - disk_before, 1);
-  for (int i = 0; i < 5; ++i) ASSERT_TRUE(log.append(vote(3, 1)));
+  for (int i = 0; i < 5; ++i) {
+    ASSERT_TRUE(log.append(vote(3, 1)));
+  }
   EXPECT_EQ(disk.sync_count() - disk_before, 6);
   ASSERT_TRUE(log.seal());
   ASSERT_TRUE(log.seal());
@@ -214,7 +222,9 @@ TEST(Log, F_no_space_for_preallocated_segment_is_retried) {
   auto [log, recovered] =
       must_open(disk, {.segment_size_bytes = 4096, .seed = 1, .preallocates_in_thread = true});
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
-  while (disk.times_full() == 0 && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
+  while (disk.times_full() == 0 && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::yield();
+  }
   ASSERT_GT(disk.times_full(), 0);
   disk.set_capacity_bytes(UINT64_MAX);
   for (std::uint64_t index = 1; index <= 50; ++index) {
@@ -236,7 +246,9 @@ class DescriptorLimitedFileSystem final : public FileSystem {
     return files_.lock_folder(path);
   }
   DiskResult<std::unique_ptr<File>> create(const std::string& path) override {
-    if (creates_left_-- == 0) return fail("create", path);
+    if (creates_left_-- == 0) {
+      return fail("create", path);
+    }
     return files_.create(path);
   }
   DiskResult<std::unique_ptr<File>> open(const std::string& path) override { return files_.open(path); }
@@ -246,7 +258,9 @@ class DescriptorLimitedFileSystem final : public FileSystem {
   DiskResult<void> remove(const std::string& path) override { return files_.remove(path); }
   DiskResult<void> make_folder(const std::string& path) override { return files_.make_folder(path); }
   DiskResult<void> sync_folder(const std::string& path) override {
-    if (is_exhausted_) return fail("open folder", path);
+    if (is_exhausted_) {
+      return fail("open folder", path);
+    }
     return files_.sync_folder(path);
   }
   DiskResult<std::vector<std::string>> list(const std::string& path) override { return files_.list(path); }
@@ -369,7 +383,9 @@ TEST(Log, SegmentsUseFormat1UntilFirstCompaction) {
   const auto versions = [&disk] {
     std::set<std::uint32_t> found;
     for (const std::string& path : disk.files()) {
-      if (path.ends_with(".log")) found.insert(decode_segment_header(disk.content(path))->version);
+      if (path.ends_with(".log")) {
+        found.insert(decode_segment_header(disk.content(path))->version);
+      }
     }
     return found;
   };

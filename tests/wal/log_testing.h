@@ -24,7 +24,9 @@ inline raft::Member member(std::uint32_t id) {
 
 inline raft::Configuration configuration(std::uint32_t members) {
   raft::Configuration result;
-  for (std::uint32_t id = 1; id <= members; ++id) result.voters.push_back(member(id));
+  for (std::uint32_t id = 1; id <= members; ++id) {
+    result.voters.push_back(member(id));
+  }
   return result;
 }
 
@@ -60,11 +62,17 @@ inline raft::CompactionPoint point(std::uint64_t index, std::uint64_t term, std:
 
 // Compacts the log up to `at`, and deletes all segments that this makes obsolete.
 inline DiskResult<void> compact(Log& log, const raft::CompactionPoint& at) {
-  if (auto recorded = log.compact(at); !recorded) return recorded;
+  if (auto recorded = log.compact(at); !recorded) {
+    return recorded;
+  }
   while (true) {
     const auto deleted = log.delete_compacted_segment();
-    if (!deleted) return std::unexpected(deleted.error());
-    if (!*deleted) return {};
+    if (!deleted) {
+      return std::unexpected(deleted.error());
+    }
+    if (!*deleted) {
+      return {};
+    }
   }
 }
 

@@ -42,7 +42,9 @@ class RandomLogRun {
                           .seed = random_(),
                           .preallocates_in_thread = false};
     const bool injects = one_in(3);
-    if (injects) disk_.inject(one_in(2) ? DiskFault::fails : DiskFault::power_fails, random_() % 60);
+    if (injects) {
+      disk_.inject(one_in(2) ? DiskFault::fails : DiskFault::power_fails, random_() % 60);
+    }
     auto opened = Log::open(disk_, kFolder, options);
     if (!opened) {
       ASSERT_TRUE(injects && disk_.has_injected()) << opened.error().describe();
@@ -111,7 +113,9 @@ class RandomLogRun {
       return;
     }
     acknowledged_ = with_pending_step_;
-    if (injects && disk_.has_injected()) crash_or_kill();
+    if (injects && disk_.has_injected()) {
+      crash_or_kill();
+    }
     disk_.clear_faults();
   }
 
@@ -138,7 +142,9 @@ class RandomLogRun {
   }
 
   DiskResult<void> compact(Log& log) {
-    if (with_pending_step_.entries.empty()) return {};
+    if (with_pending_step_.entries.empty()) {
+      return {};
+    }
     const raft::Entry& at = with_pending_step_.entries[random_() % with_pending_step_.entries.size()];
     const raft::CompactionPoint to = point(at.index.value(), at.term.value());
     with_pending_step_.compact(to);

@@ -33,7 +33,9 @@ StoredAccount read_account(SQLite::Statement& row) {
 ChatStore::ChatStore(SQLite::Database& database) : sql_(database) { database.exec(kChatSchema); }
 
 Response ChatStore::execute(const Request& request, const MessageStamp& stamp) {
-  if (!is_valid(request)) return {.refusal = Refusal::invalid_argument};
+  if (!is_valid(request)) {
+    return {.refusal = Refusal::invalid_argument};
+  }
   return std::visit(
       [&]<typename Alternative>(const Alternative& alternative) {
         if constexpr (std::is_same_v<Alternative, SendMessage>) {
@@ -46,13 +48,17 @@ Response ChatStore::execute(const Request& request, const MessageStamp& stamp) {
 }
 
 Response ChatStore::apply(const CreateAccount& request) {
-  if (password_hash_of(request.account.user)) return {.refusal = Refusal::account_exists};
+  if (password_hash_of(request.account.user)) {
+    return {.refusal = Refusal::account_exists};
+  }
   insert(StoredAccount{.user = request.account.user, .password_hash = hash_password(request.account)});
   return {};
 }
 
 Response ChatStore::apply(const DeleteAccount& request) {
-  if (const auto refusal = authenticate(request.account)) return {.refusal = refusal};
+  if (const auto refusal = authenticate(request.account)) {
+    return {.refusal = refusal};
+  }
   sql_.run("DELETE FROM messages WHERE ? IN (sender, recipient)", request.account.user);
   sql_.run("DELETE FROM accounts WHERE user = ?", request.account.user);
   return {};
@@ -66,9 +72,15 @@ Response ChatStore::apply(const ListAccounts& request) {
 }
 
 Response ChatStore::apply(const SendMessage& request, const MessageStamp& stamp) {
-  if (const auto refusal = authenticate(request.account)) return {.refusal = refusal};
-  if (!password_hash_of(request.recipient)) return {.refusal = Refusal::no_such_recipient};
-  if (!is_valid(stamp.id) || find_message(stamp.id)) return {.refusal = Refusal::invalid_argument};
+  if (const auto refusal = authenticate(request.account)) {
+    return {.refusal = refusal};
+  }
+  if (!password_hash_of(request.recipient)) {
+    return {.refusal = Refusal::no_such_recipient};
+  }
+  if (!is_valid(stamp.id) || find_message(stamp.id)) {
+    return {.refusal = Refusal::invalid_argument};
+  }
   const ChatMessage message{
       .id = stamp.id, .sender = request.account.user, .recipient = request.recipient, .text = request.text};
   insert(StoredMessage{.message = message, .order = stamp.order});
@@ -76,25 +88,35 @@ Response ChatStore::apply(const SendMessage& request, const MessageStamp& stamp)
 }
 
 Response ChatStore::apply(const ListMessages& request) {
-  if (const auto refusal = authenticate(request.account)) return {.refusal = refusal};
+  if (const auto refusal = authenticate(request.account)) {
+    return {.refusal = refusal};
+  }
   return {.messages =
               sql_.query("SELECT * FROM messages WHERE ? IN (sender, recipient) ORDER BY list_order, id",
                          read_message, request.account.user)};
 }
 
 Response ChatStore::apply(const MarkRead& request) {
-  if (const auto refusal = authenticate(request.account)) return {.refusal = refusal};
+  if (const auto refusal = authenticate(request.account)) {
+    return {.refusal = refusal};
+  }
   const int changed = sql_.run("UPDATE messages SET is_read = 1 WHERE id = ? AND recipient = ?",
                                request.id.text, request.account.user);
-  if (changed == 0) return {.refusal = Refusal::no_such_message};
+  if (changed == 0) {
+    return {.refusal = Refusal::no_such_message};
+  }
   return {};
 }
 
 Response ChatStore::apply(const DeleteMessage& request) {
-  if (const auto refusal = authenticate(request.account)) return {.refusal = refusal};
+  if (const auto refusal = authenticate(request.account)) {
+    return {.refusal = refusal};
+  }
   const int changed = sql_.run("DELETE FROM messages WHERE id = ? AND ? IN (sender, recipient)",
                                request.id.text, request.account.user);
-  if (changed == 0) return {.refusal = Refusal::no_such_message};
+  if (changed == 0) {
+    return {.refusal = Refusal::no_such_message};
+  }
   return {};
 }
 
@@ -118,8 +140,12 @@ ChatSnapshot ChatStore::snapshot() const {
 void ChatStore::replace_with(const ChatSnapshot& snapshot) {
   sql_.run("DELETE FROM accounts");
   sql_.run("DELETE FROM messages");
-  for (const StoredAccount& account : snapshot.accounts) insert(account);
-  for (const StoredMessage& message : snapshot.messages) insert(message);
+  for (const StoredAccount& account : snapshot.accounts) {
+    insert(account);
+  }
+  for (const StoredMessage& message : snapshot.messages) {
+    insert(message);
+  }
 }
 
 std::optional<std::string> ChatStore::password_hash_of(const std::string& user) const {
@@ -128,8 +154,12 @@ std::optional<std::string> ChatStore::password_hash_of(const std::string& user) 
 
 std::optional<Refusal> ChatStore::authenticate(const Credentials& account) const {
   const std::optional<std::string> hash = password_hash_of(account.user);
-  if (!hash) return Refusal::no_such_account;
-  if (*hash != hash_password(account)) return Refusal::wrong_password;
+  if (!hash) {
+    return Refusal::no_such_account;
+  }
+  if (*hash != hash_password(account)) {
+    return Refusal::wrong_password;
+  }
   return std::nullopt;
 }
 

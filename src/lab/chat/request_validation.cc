@@ -8,12 +8,16 @@ namespace parley::lab {
 namespace {
 
 bool is_valid_text(std::string_view text, std::size_t max_size_bytes) {
-  if (text.empty() || text.size() > max_size_bytes) return false;
+  if (text.empty() || text.size() > max_size_bytes) {
+    return false;
+  }
   while (!text.empty()) {
     utf8proc_int32_t code_point = 0;
     const auto size_bytes = utf8proc_iterate(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
                                              static_cast<utf8proc_ssize_t>(text.size()), &code_point);
-    if (size_bytes <= 0 || code_point == 0) return false;
+    if (size_bytes <= 0 || code_point == 0) {
+      return false;
+    }
     text.remove_prefix(static_cast<std::size_t>(size_bytes));
   }
   return true;
@@ -31,10 +35,18 @@ bool has_valid_fields(const auto& request) {
     valid &= is_valid_user_name(request.account.user);
     valid &= is_valid_text(request.account.password, kMaxPassword_bytes);
   }
-  if constexpr (requires { request.glob; }) valid &= is_valid_text(request.glob, kMaxGlob_bytes);
-  if constexpr (requires { request.recipient; }) valid &= is_valid_user_name(request.recipient);
-  if constexpr (requires { request.text; }) valid &= is_valid_text(request.text, kMaxText_bytes);
-  if constexpr (requires { request.id; }) valid &= is_valid(request.id);
+  if constexpr (requires { request.glob; }) {
+    valid &= is_valid_text(request.glob, kMaxGlob_bytes);
+  }
+  if constexpr (requires { request.recipient; }) {
+    valid &= is_valid_user_name(request.recipient);
+  }
+  if constexpr (requires { request.text; }) {
+    valid &= is_valid_text(request.text, kMaxText_bytes);
+  }
+  if constexpr (requires { request.id; }) {
+    valid &= is_valid(request.id);
+  }
   return valid;
 }
 

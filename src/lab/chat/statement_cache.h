@@ -34,7 +34,9 @@ class StatementCache {
   auto query(const char* sql, ReadRow read_row, const auto&... parameters) {
     SQLite::Statement& statement = bound(sql, parameters...);
     std::vector<std::invoke_result_t<ReadRow, SQLite::Statement&>> rows;
-    while (statement.executeStep()) rows.push_back(read_row(statement));
+    while (statement.executeStep()) {
+      rows.push_back(read_row(statement));
+    }
     return rows;
   }
 
@@ -60,7 +62,9 @@ class StatementCache {
   SQLite::Statement& bound(const char* sql, const auto&... parameters) {
     SQLite::Statement& statement = statements_.try_emplace(sql, database_, sql).first->second;
     statement.tryReset();
-    if constexpr (sizeof...(parameters) > 0) SQLite::bind(statement, parameters...);
+    if constexpr (sizeof...(parameters) > 0) {
+      SQLite::bind(statement, parameters...);
+    }
     return statement;
   }
 

@@ -10,7 +10,9 @@ namespace parley::lab::typed_json {
 bool Value::is_null() const { return json_->is_null(); }
 
 bool Value::boolean() const {
-  if (!json_->is_boolean()) reject("must be true or false");
+  if (!json_->is_boolean()) {
+    reject("must be true or false");
+  }
   return json_->get<bool>();
 }
 
@@ -21,37 +23,53 @@ std::int64_t Value::integer(std::int64_t min, std::int64_t max) const {
   const bool is_valid = json_->is_number_unsigned()
                             ? is_in_range(json_->get<std::uint64_t>())
                             : json_->is_number_integer() && is_in_range(json_->get<std::int64_t>());
-  if (!is_valid) reject(fmt::format("must be an integer from {} to {}", min, max));
+  if (!is_valid) {
+    reject(fmt::format("must be an integer from {} to {}", min, max));
+  }
   return json_->get<std::int64_t>();
 }
 
 const std::string& Value::text() const {
-  if (!json_->is_string()) reject("must be a string");
+  if (!json_->is_string()) {
+    reject("must be a string");
+  }
   return json_->get_ref<const std::string&>();
 }
 
 std::vector<Value> Value::elements() const {
-  if (!json_->is_array()) reject("must be an array");
+  if (!json_->is_array()) {
+    reject("must be an array");
+  }
   std::vector<Value> elements;
-  for (const nlohmann::json& element : *json_) elements.emplace_back(element, field_name_);
+  for (const nlohmann::json& element : *json_) {
+    elements.emplace_back(element, field_name_);
+  }
   return elements;
 }
 
 Value Value::field(const char* name) const {
-  if (!json_->is_object()) reject("must be an object");
+  if (!json_->is_object()) {
+    reject("must be an object");
+  }
   const auto found = json_->find(std::string_view(name));
-  if (found == json_->end()) throw MalformedInput(fmt::format("The field \"{}\" is missing.", name));
+  if (found == json_->end()) {
+    throw MalformedInput(fmt::format("The field \"{}\" is missing.", name));
+  }
   return {*found, name};
 }
 
 void Value::reject(std::string_view problem) const {
-  if (field_name_ == nullptr) throw MalformedInput(fmt::format("The JSON text {}.", problem));
+  if (field_name_ == nullptr) {
+    throw MalformedInput(fmt::format("The JSON text {}.", problem));
+  }
   throw MalformedInput(fmt::format("The field \"{}\" {}.", field_name_, problem));
 }
 
 void parse_document(std::string_view text, const std::function<void(Value)>& read) {
   const auto document = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
-  if (document.is_discarded()) throw MalformedInput("The text is not valid JSON.");
+  if (document.is_discarded()) {
+    throw MalformedInput("The text is not valid JSON.");
+  }
   read(Value(document, nullptr));
 }
 

@@ -125,12 +125,16 @@ void write(std::string& out, const T& value) {
   } else if constexpr (kIsInstanceOf<T, base::StrongId>) {
     typed_json::write(out, value.value());
   } else if constexpr (kIsInstanceOf<T, std::optional>) {
-    if (value) return typed_json::write(out, *value);
+    if (value) {
+      return typed_json::write(out, *value);
+    }
     out += "null";
   } else if constexpr (kIsInstanceOf<T, std::vector>) {
     out += '[';
     for (const auto& element : value) {
-      if (&element != value.data()) out += ',';
+      if (&element != value.data()) {
+        out += ',';
+      }
       typed_json::write(out, element);
     }
     out += ']';
@@ -156,7 +160,9 @@ void read(Value json, T& value) {
         static_cast<std::int64_t>(std::min<std::uint64_t>(std::numeric_limits<T>::max(), kMaxInteger));
     value = static_cast<T>(json.integer(std::is_signed_v<T> ? -max : 0, max));
   } else if constexpr (std::is_enum_v<T>) {
-    if (!boost::describe::enum_from_string(json.text().c_str(), value)) json.reject("has an unknown value");
+    if (!boost::describe::enum_from_string(json.text().c_str(), value)) {
+      json.reject("has an unknown value");
+    }
   } else if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, MessageId> ||
                        std::is_same_v<T, base::Payload>) {
     value = T{json.text()};
@@ -165,12 +171,18 @@ void read(Value json, T& value) {
     typed_json::read(json, number);
     value = T(number);
   } else if constexpr (kIsInstanceOf<T, std::optional>) {
-    if (!json.is_null()) typed_json::read(json, value.emplace());
+    if (!json.is_null()) {
+      typed_json::read(json, value.emplace());
+    }
   } else if constexpr (kIsInstanceOf<T, std::vector>) {
-    for (const Value element : json.elements()) typed_json::read(element, value.emplace_back());
+    for (const Value element : json.elements()) {
+      typed_json::read(element, value.emplace_back());
+    }
   } else if constexpr (kIsInstanceOf<T, std::variant>) {
     const Value type = json.field("type");
-    if (!select_alternative(value, type.text())) type.reject("has an unknown value");
+    if (!select_alternative(value, type.text())) {
+      type.reject("has an unknown value");
+    }
     std::visit([&](auto& alternative) { typed_json::read(json, alternative); }, value);
   } else {
     boost::mp11::mp_for_each<Fields<T>>(
@@ -190,7 +202,9 @@ template <typename T>
 [[nodiscard]] T parse(std::string_view text) {
   T value{};
   // The simpler protocols send many heartbeats, which have no fields and need no parser.
-  if (std::is_empty_v<T> && text == "{}") return value;
+  if (std::is_empty_v<T> && text == "{}") {
+    return value;
+  }
   parse_document(text, [&](Value json) { typed_json::read(json, value); });
   return value;
 }

@@ -32,7 +32,9 @@ std::size_t last_completion(const History& history) {
 std::vector<const Operation*> successful_reads(const History& history) {
   std::vector<const Operation*> reads;
   for (const Operation& operation : history.operations) {
-    if (operation.succeeded && !operation.sent_text) reads.push_back(&operation);
+    if (operation.succeeded && !operation.sent_text) {
+      reads.push_back(&operation);
+    }
   }
   std::ranges::sort(reads, {}, &Operation::ended_at);
   return reads;
@@ -59,9 +61,13 @@ std::optional<std::size_t> removal_of_last_copy(const std::string& text, std::sp
   std::optional<std::size_t> removal;
   for (std::size_t index = 0; index < events.size(); ++index) {
     const auto* const change = std::get_if<StoreChange>(&events[index].what);
-    if (change == nullptr) continue;
+    if (change == nullptr) {
+      continue;
+    }
     copies += std::ranges::count(change->added, text) - std::ranges::count(change->removed, text);
-    if (lists(change->removed, text)) removal = index;
+    if (lists(change->removed, text)) {
+      removal = index;
+    }
   }
   return copies == 0 ? removal : std::nullopt;
 }
@@ -87,15 +93,22 @@ Violation explain_loss(const Operation& send, std::size_t missed_at, const Histo
 }
 
 std::optional<Violation> check_nothing_lost(const History& history, std::span<const Event> events) {
-  if (history.final_servers.empty()) return std::nullopt;
+  if (history.final_servers.empty()) {
+    return std::nullopt;
+  }
   std::vector<const Operation*> final_reads = successful_reads(history);
   std::erase_if(final_reads, [](const Operation* read) { return !read->is_final_read; });
   for (const Operation& send : history.operations) {
-    if (!send.sent_text || !send.succeeded) continue;
-    if (final_reads.empty()) return explain_loss(send, last_completion(history), history, events);
+    if (!send.sent_text || !send.succeeded) {
+      continue;
+    }
+    if (final_reads.empty()) {
+      return explain_loss(send, last_completion(history), history, events);
+    }
     for (const Operation* read : final_reads) {
-      if (!lists(read->listed, *send.sent_text))
+      if (!lists(read->listed, *send.sent_text)) {
         return explain_loss(send, read->completion_event, history, events);
+      }
     }
   }
   return std::nullopt;
@@ -104,7 +117,9 @@ std::optional<Violation> check_nothing_lost(const History& history, std::span<co
 std::optional<Violation> check_nothing_twice(const std::vector<Listing>& listings) {
   for (const Listing& listing : listings) {
     for (const std::string& text : listing.texts) {
-      if (std::ranges::count(listing.texts, text) == 1) continue;
+      if (std::ranges::count(listing.texts, text) == 1) {
+        continue;
+      }
       return Violation{.promise = Promise::nothing_twice,
                        .explanation = fmt::format("\"{}\" was sent once, but {} lists it more than once.",
                                                   text, listing.source),
@@ -119,7 +134,9 @@ std::optional<Violation> check_nothing_twice(const std::vector<Listing>& listing
 std::vector<std::string_view> first_copies(const std::vector<std::string>& texts) {
   std::vector<std::string_view> firsts;
   for (const std::string& text : texts) {
-    if (std::ranges::find(firsts, text) == firsts.end()) firsts.emplace_back(text);
+    if (std::ranges::find(firsts, text) == firsts.end()) {
+      firsts.emplace_back(text);
+    }
   }
   return firsts;
 }
@@ -133,7 +150,9 @@ std::optional<Violation> check_one_order(const std::vector<Listing>& listings) {
       for (std::size_t earlier = 0; earlier < later; ++earlier) {
         witnesses.try_emplace({texts[earlier], texts[later]}, &listing);
         const auto opposite = witnesses.find({texts[later], texts[earlier]});
-        if (opposite == witnesses.end()) continue;
+        if (opposite == witnesses.end()) {
+          continue;
+        }
         const std::string& other = opposite->second->source;
         return Violation{
             .promise = Promise::one_order,
@@ -150,13 +169,17 @@ std::optional<Violation> check_one_order(const std::vector<Listing>& listings) {
 // Returns an explanation if `read` misses a message that the operation `earlier` had successfully sent or
 // read before `read` began.
 std::optional<std::string> explain_staleness(const Operation& read, const Operation& earlier) {
-  if (!earlier.succeeded || earlier.ended_at > read.began_at) return std::nullopt;
+  if (!earlier.succeeded || earlier.ended_at > read.began_at) {
+    return std::nullopt;
+  }
   if (earlier.sent_text && !lists(read.listed, *earlier.sent_text)) {
     return fmt::format("{}'s read misses \"{}\", although {} had already been told that it was sent.",
                        first_name_of(read.user), *earlier.sent_text, first_name_of(earlier.user));
   }
   for (const std::string& text : earlier.listed) {
-    if (lists(read.listed, text)) continue;
+    if (lists(read.listed, text)) {
+      continue;
+    }
     return fmt::format("{}'s read misses \"{}\", although an earlier read by {} had returned it.",
                        first_name_of(read.user), text, first_name_of(earlier.user));
   }
@@ -165,7 +188,9 @@ std::optional<std::string> explain_staleness(const Operation& read, const Operat
 
 std::optional<Violation> check_no_stale_read(const History& history) {
   for (const Operation* read : successful_reads(history)) {
-    if (read->is_final_read) continue;
+    if (read->is_final_read) {
+      continue;
+    }
     for (const Operation& earlier : history.operations) {
       if (auto explanation = explain_staleness(*read, earlier)) {
         return Violation{.promise = Promise::no_stale_read,
@@ -181,7 +206,9 @@ std::optional<std::string> explain_surplus(const ServerState& with_more, const S
   const std::vector<std::string> more = texts_of(with_more.messages);
   const std::vector<std::string> fewer = texts_of(with_fewer.messages);
   for (const std::string& text : more) {
-    if (std::ranges::count(more, text) <= std::ranges::count(fewer, text)) continue;
+    if (std::ranges::count(more, text) <= std::ranges::count(fewer, text)) {
+      continue;
+    }
     if (lists(fewer, text)) {
       return fmt::format("server {} has more copies of \"{}\" than server {}", with_more.id.value(), text,
                          with_fewer.id.value());
@@ -193,8 +220,12 @@ std::optional<std::string> explain_surplus(const ServerState& with_more, const S
 }
 
 std::string explain_difference(const ServerState& a, const ServerState& b) {
-  if (const auto surplus = explain_surplus(a, b)) return *surplus;
-  if (const auto surplus = explain_surplus(b, a)) return *surplus;
+  if (const auto surplus = explain_surplus(a, b)) {
+    return *surplus;
+  }
+  if (const auto surplus = explain_surplus(b, a)) {
+    return *surplus;
+  }
   return fmt::format("servers {} and {} have the same texts {}", a.id.value(), b.id.value(),
                      texts_of(a.messages) == texts_of(b.messages)
                          ? "but disagree on their ids or other fields"
@@ -204,7 +235,9 @@ std::string explain_difference(const ServerState& a, const ServerState& b) {
 std::optional<Violation> check_replicas_equal(const History& history) {
   for (const ServerState& server : history.final_servers) {
     const ServerState& first = history.final_servers.front();
-    if (server.messages == first.messages) continue;
+    if (server.messages == first.messages) {
+      continue;
+    }
     return Violation{.promise = Promise::replicas_equal,
                      .explanation = fmt::format("All servers are running and connected, yet {}.",
                                                 explain_difference(first, server)),
@@ -221,7 +254,9 @@ std::vector<Violation> check_promises(const History& history, std::span<const Ev
   for (const std::optional<Violation>& violation :
        {check_nothing_lost(history, events), check_nothing_twice(listings), check_one_order(listings),
         check_no_stale_read(history), check_replicas_equal(history)}) {
-    if (violation) violations.push_back(*violation);
+    if (violation) {
+      violations.push_back(*violation);
+    }
   }
   return violations;
 }

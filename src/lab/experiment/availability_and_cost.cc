@@ -15,8 +15,9 @@ namespace {
 Schedule schedule_with_survivors(unsigned alive, std::uint64_t seed) {
   Schedule schedule{.seed = seed};
   for (std::uint32_t id = 1; id <= kSimulatedServers; ++id) {
-    if (((alive >> (id - 1)) & 1U) == 0)
+    if (((alive >> (id - 1)) & 1U) == 0) {
       schedule.steps.push_back({.action = CrashStep{.server = ServerId(id)}});
+    }
   }
   for (const User user : {User::alice, User::bob}) {
     schedule.steps.push_back({.action = SendStep{.user = user}});
@@ -27,7 +28,9 @@ Schedule schedule_with_survivors(unsigned alive, std::uint64_t seed) {
 }
 
 void add_write_cost(const Operation& operation, WriteCost& cost) {
-  if (!operation.sent_text || !operation.succeeded || !operation.hops) return;
+  if (!operation.sent_text || !operation.succeeded || !operation.hops) {
+    return;
+  }
   ++cost.writes;
   cost.messages += operation.messages;
   cost.hops += *operation.hops;
@@ -49,8 +52,12 @@ AvailabilityAndCost measure_availability_and_cost(const Protocol& protocol, std:
       availability.requests += schedule.steps.size() - (kSimulatedServers - survivors);
       const SimulatedRun run = simulate(protocol, schedule, Detail::history_only);
       for (const Operation& operation : run.history.operations) {
-        if (operation.succeeded && !operation.is_final_read) ++availability.answered;
-        if (survivors == kSimulatedServers) add_write_cost(operation, measured.write_cost);
+        if (operation.succeeded && !operation.is_final_read) {
+          ++availability.answered;
+        }
+        if (survivors == kSimulatedServers) {
+          add_write_cost(operation, measured.write_cost);
+        }
       }
     }
   }

@@ -26,10 +26,14 @@ ProtocolResults results_of(const Protocol& protocol, const ComparisonOptions& op
   judge_in_parallel(protocol, series, options.threads, [&](std::uint64_t index, const RunVerdict& verdict) {
     RunCounts& counts = results.by_fault[std::to_underlying(fault_kind_of(index))];
     ++counts.runs;
-    if (verdict.was_stopped) ++counts.stopped;
+    if (verdict.was_stopped) {
+      ++counts.stopped;
+    }
     counts.sends += verdict.sends;
     counts.reads += verdict.reads;
-    for (const Promise promise : verdict.broken) ++counts.broken[std::to_underlying(promise)];
+    for (const Promise promise : verdict.broken) {
+      ++counts.broken[std::to_underlying(promise)];
+    }
   });
   return results;
 }
@@ -38,13 +42,17 @@ ProtocolResults results_of(const Protocol& protocol, const ComparisonOptions& op
 
 std::uint64_t ProtocolResults::runs_that_broke(Promise promise) const {
   std::uint64_t runs = 0;
-  for (const RunCounts& counts : by_fault) runs += counts.broken[std::to_underlying(promise)];
+  for (const RunCounts& counts : by_fault) {
+    runs += counts.broken[std::to_underlying(promise)];
+  }
   return runs;
 }
 
 Comparison compare_protocols(std::span<const Protocol> protocols, const ComparisonOptions& options) {
   Comparison comparison{.schedules = options.schedules, .seed = options.seed};
-  for (const Protocol& protocol : protocols) comparison.protocols.push_back(results_of(protocol, options));
+  for (const Protocol& protocol : protocols) {
+    comparison.protocols.push_back(results_of(protocol, options));
+  }
   return comparison;
 }
 

@@ -11,7 +11,9 @@ namespace {
 
 // Returns the quotient with one decimal place. It avoids floating point, so that every machine agrees.
 std::string quotient_text(std::uint64_t dividend, std::uint64_t divisor, std::string_view unit = "") {
-  if (divisor == 0) return "-";
+  if (divisor == 0) {
+    return "-";
+  }
   const std::uint64_t tenths = (20 * dividend + divisor) / (2 * divisor);
   return fmt::format("{}.{}{}", tenths / 10, tenths % 10, unit);
 }
@@ -97,15 +99,18 @@ std::string format_comparison_table(const Comparison& comparison) {
   std::string text =
       fmt::format("Runs that broke each promise, by kind of fault ({} {}, seed {})\n", comparison.schedules,
                   comparison.schedules == 1 ? "schedule" : "schedules", comparison.seed);
-  for (const ProtocolResults& results : comparison.protocols) text += '\n' + promise_table(results);
+  for (const ProtocolResults& results : comparison.protocols) {
+    text += '\n' + promise_table(results);
+  }
   return text + "\nAvailability and cost\n\n" + availability_and_cost_table(comparison);
 }
 
 std::string format_comparison_json(const Comparison& comparison) {
   nlohmann::ordered_json json{{"schedules", comparison.schedules}, {"seed", comparison.seed}};
   json["protocols"] = nlohmann::ordered_json::array();
-  for (const ProtocolResults& results : comparison.protocols)
+  for (const ProtocolResults& results : comparison.protocols) {
     json["protocols"].push_back(results_as_json(results));
+  }
   return json.dump(2) + '\n';
 }
 

@@ -26,7 +26,9 @@ std::vector<RunVerdict> judge_batch(const Protocol& protocol, const ScheduleSeri
   while (workers.size() < std::min<std::size_t>(threads, verdicts.size())) {
     workers.push_back(std::async(std::launch::async, work));
   }
-  for (std::future<void>& worker : workers) worker.get();
+  for (std::future<void>& worker : workers) {
+    worker.get();
+  }
   return verdicts;
 }
 
@@ -34,10 +36,13 @@ std::vector<RunVerdict> judge_batch(const Protocol& protocol, const ScheduleSeri
 
 void judge_in_parallel(const Protocol& protocol, const ScheduleSeries& series, unsigned threads,
                        const std::function<void(std::uint64_t, const RunVerdict&)>& on_verdict) {
-  if (threads == 0) threads = std::max(1U, std::thread::hardware_concurrency());
+  if (threads == 0) {
+    threads = std::max(1U, std::thread::hardware_concurrency());
+  }
   for (std::uint64_t index = 0; index < series.count;) {
-    for (const RunVerdict& verdict : judge_batch(protocol, series, index, threads))
+    for (const RunVerdict& verdict : judge_batch(protocol, series, index, threads)) {
       on_verdict(index++, verdict);
+    }
   }
 }
 

@@ -19,9 +19,13 @@ bool RunVerdict::breaks(Promise promise) const { return std::ranges::find(broken
 RunVerdict judge_run(const Protocol& protocol, const Schedule& schedule) {
   const SimulatedRun run = simulate(protocol, schedule, Detail::history_only);
   RunVerdict verdict{.was_stopped = run.record.stopped_in_step.has_value()};
-  for (const Violation& violation : check_promises(run.history)) verdict.broken.push_back(violation.promise);
+  for (const Violation& violation : check_promises(run.history)) {
+    verdict.broken.push_back(violation.promise);
+  }
   for (const Operation& operation : run.history.operations) {
-    if (operation.is_final_read) continue;
+    if (operation.is_final_read) {
+      continue;
+    }
     (operation.sent_text ? verdict.sends : verdict.reads) +=
         {.requests = 1, .answered = operation.succeeded ? 1U : 0U};
   }

@@ -38,15 +38,23 @@ class ScheduleGenerator {
 
  private:
   Action next_action() {
-    if (kind_ == FaultKind::none || kind_ == FaultKind::concurrency || random_.below(5) < 3) return request();
-    if (kind_ == FaultKind::partitions) return cut_or_heal();
-    if (kind_ == FaultKind::everything && random_.below(2) == 0) return cut_or_heal();
+    if (kind_ == FaultKind::none || kind_ == FaultKind::concurrency || random_.below(5) < 3) {
+      return request();
+    }
+    if (kind_ == FaultKind::partitions) {
+      return cut_or_heal();
+    }
+    if (kind_ == FaultKind::everything && random_.below(2) == 0) {
+      return cut_or_heal();
+    }
     return crash_or_restart();
   }
 
   Action request() {
     const User user = random_.below(2) == 0 ? User::alice : User::bob;
-    if (random_.below(5) < 3) return SendStep{.user = user};
+    if (random_.below(5) < 3) {
+      return SendStep{.user = user};
+    }
     return ReadStep{.user = user};
   }
 
@@ -55,7 +63,9 @@ class ScheduleGenerator {
     const ServerId server = must_restart
                                 ? down_.front()
                                 : ServerId(static_cast<std::uint32_t>(1 + random_.below(kSimulatedServers)));
-    if (std::erase(down_, server) > 0) return RestartStep{.server = server};
+    if (std::erase(down_, server) > 0) {
+      return RestartStep{.server = server};
+    }
     down_.push_back(server);
     return CrashStep{.server = server};
   }
@@ -69,7 +79,9 @@ class ScheduleGenerator {
     // The cut separates one random server from the other two. Each user is put on a random side.
     CutStep cut{.side = {node_at(random_.below(kSimulatedServers))}};
     for (const User user : {User::alice, User::bob}) {
-      if (random_.below(2) == 0) cut.side.emplace_back(user);
+      if (random_.below(2) == 0) {
+        cut.side.emplace_back(user);
+      }
     }
     return cut;
   }
@@ -90,7 +102,9 @@ class ScheduleGenerator {
     // Choose the wait at random, so that the next step may start during a request, during a recovery, or
     // after both have finished.
     const std::uint64_t choice = random_.below(3);
-    if (choice == 0) return wait_below(4 * kMaxLinkDelay);
+    if (choice == 0) {
+      return wait_below(4 * kMaxLinkDelay);
+    }
     return choice == 1 ? wait_below(3 * kCallTimeout) : kSettlingWait;
   }
 

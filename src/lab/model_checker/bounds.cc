@@ -128,10 +128,16 @@ std::string describe(const Bounds& bounds) {
   std::string text;
   for (const NumericBound& bound : kNumericBounds) {
     const std::uint32_t value = bounds.*bound.field;
-    if (value != 0) text += fmt::format("{}{}={}", text.empty() ? "" : " ", bound.name, value);
+    if (value != 0) {
+      text += fmt::format("{}{}={}", text.empty() ? "" : " ", bound.name, value);
+    }
   }
-  if (bounds.pre_vote) text += " pre-vote";
-  if (bounds.crashes_lose_terms) text += " crashes-lose-terms";
+  if (bounds.pre_vote) {
+    text += " pre-vote";
+  }
+  if (bounds.crashes_lose_terms) {
+    text += " crashes-lose-terms";
+  }
   return text;
 }
 

@@ -25,7 +25,9 @@ bool has_budget(const Budget& budget, EventKind kind) {
 
 void spend(Budget& budget, EventKind kind) {
   for (std::size_t i = 0; i < budget.size(); ++i) {
-    if (kCountedEvents[i] == kind) --budget[i];
+    if (kCountedEvents[i] == kind) {
+      --budget[i];
+    }
   }
 }
 
@@ -67,17 +69,29 @@ std::optional<FailedStep> ClusterModel::expand(const ClusterState& state,
     for (const Input input : inputs_) {
       const Step step{.actor = actor, .input = input};
       const Transition transition = nodes_.transition(state.nodes[actor], input);
-      if (transition.problem != ProblemId::none) return FailedStep{step, nodes_.problem(transition.problem)};
+      if (transition.problem != ProblemId::none) {
+        return FailedStep{step, nodes_.problem(transition.problem)};
+      }
       const bool is_unchanged = transition.next == state.nodes[actor];
-      if (is_unchanged && transition.sent == MessageSetId::empty) continue;
-      if (reductions_.term_order) verify_term_order(state.nodes[actor], step, transition);
-      if (nodes_.facts(transition.next).term < term) continue;
+      if (is_unchanged && transition.sent == MessageSetId::empty) {
+        continue;
+      }
+      if (reductions_.term_order) {
+        verify_term_order(state.nodes[actor], step, transition);
+      }
+      if (nodes_.facts(transition.next).term < term) {
+        continue;
+      }
       // Skip a delivery that leaves the node unchanged, because respond_if_unchanged() has already sent the
       // responses to this message. That function runs when a message enters a node's inbox, and after each
       // step of that node.
-      if (is_unchanged && input.kind == EventKind::receive && reductions_.subsumption) continue;
+      if (is_unchanged && input.kind == EventKind::receive && reductions_.subsumption) {
+        continue;
+      }
       auto next = take(state, step, transition);
-      if (!next) return FailedStep{step, std::move(next.error())};
+      if (!next) {
+        return FailedStep{step, std::move(next.error())};
+      }
       successors.push_back({.step = step, .state = *next});
     }
   }
@@ -93,12 +107,20 @@ void ClusterModel::list_inputs(const ClusterState& state, NodeIndex actor, std::
     }
   }
   inputs.push_back({.kind = EventKind::election_timeout});
-  if (bounds_.pending_writes > 0) inputs.push_back({.kind = EventKind::sync});
-  if (has_budget(state.budget, EventKind::crash)) inputs.push_back({.kind = EventKind::crash});
-  if (nodes_.facts(state.nodes[actor]).role != raft::Role::leader) return;
+  if (bounds_.pending_writes > 0) {
+    inputs.push_back({.kind = EventKind::sync});
+  }
+  if (has_budget(state.budget, EventKind::crash)) {
+    inputs.push_back({.kind = EventKind::crash});
+  }
+  if (nodes_.facts(state.nodes[actor]).role != raft::Role::leader) {
+    return;
+  }
 
   inputs.push_back({.kind = EventKind::heartbeat});
-  if (has_budget(state.budget, EventKind::propose)) inputs.push_back({.kind = EventKind::propose});
+  if (has_budget(state.budget, EventKind::propose)) {
+    inputs.push_back({.kind = EventKind::propose});
+  }
   if (has_budget(state.budget, EventKind::change_membership)) {
     for (NodeSet voters = 1; voters <= kAllNodes; ++voters) {
       inputs.push_back({.kind = EventKind::change_membership, .nodes = voters});
@@ -112,9 +134,13 @@ void ClusterModel::list_inputs(const ClusterState& state, NodeIndex actor, std::
 }
 
 std::uint8_t ClusterModel::open_term(const ClusterState& state) const {
-  if (!reductions_.term_order) return 0;
+  if (!reductions_.term_order) {
+    return 0;
+  }
   std::uint8_t term = 0;
-  for (const NodeStateId node : state.nodes) term = std::max(term, nodes_.facts(node).term);
+  for (const NodeStateId node : state.nodes) {
+    term = std::max(term, nodes_.facts(node).term);
+  }
   return term;
 }
 
@@ -128,14 +154,20 @@ std::uint8_t ClusterModel::open_term(const ClusterState& state) const {
 // 3. A message's term is at least the term in which the sending step ends.
 // Condition 1 covers the previous step. Conditions 2 and 3 together cover the sending step.
 void ClusterModel::verify_term_order(NodeStateId before, const Step& step, const Transition& transition) {
-  if (term_disorder_) return;
+  if (term_disorder_) {
+    return;
+  }
   const std::uint64_t term = nodes_.facts(transition.next).term;
-  if (term < nodes_.facts(before).term) term_disorder_ = "a node's term decreases";
+  if (term < nodes_.facts(before).term) {
+    term_disorder_ = "a node's term decreases";
+  }
   if (step.input.has_message() && messages_[step.input.message].term.value() > term) {
     term_disorder_ = "a node acts on a message without adopting the message's term";
   }
   for (const MessageId sent : messages_[transition.sent]) {
-    if (messages_[sent].term.value() < term) term_disorder_ = "a node sends a message of an earlier term";
+    if (messages_[sent].term.value() < term) {
+      term_disorder_ = "a node sends a message of an earlier term";
+    }
   }
 }
 
@@ -146,16 +178,24 @@ std::expected<ClusterState, Problem> ClusterModel::take(const ClusterState& befo
   spend(state.budget, step.input.kind);
 
   ObservedStep observed{.actor = step.actor, .actor_before = nodes_.facts(before.nodes[step.actor])};
-  for (NodeIndex node = 0; node < kNodeCount; ++node) observed.nodes[node] = nodes_.facts(state.nodes[node]);
+  for (NodeIndex node = 0; node < kNodeCount; ++node) {
+    observed.nodes[node] = nodes_.facts(state.nodes[node]);
+  }
   History history = histories_[before.history].history;
-  if (auto problem = check_step(logs_, observed, history)) return std::unexpected(std::move(*problem));
+  if (auto problem = check_step(logs_, observed, history)) {
+    return std::unexpected(std::move(*problem));
+  }
   const std::uint8_t term = open_term(state);
   forget_terms_before(history, term);
-  if (history != histories_[before.history].history) state.history = intern(history);
+  if (history != histories_[before.history].history) {
+    state.history = intern(history);
+  }
 
   const bool opens_term = term != open_term(before);
   for (NodeIndex node = 0; node < kNodeCount; ++node) {
-    if (node == step.actor || opens_term) prune_inbox(state, node);
+    if (node == step.actor || opens_term) {
+      prune_inbox(state, node);
+    }
   }
   for (const MessageId message : messages_[state.inboxes[step.actor]]) {
     respond_if_unchanged(state, step.actor, message);
@@ -172,7 +212,9 @@ std::expected<ClusterState, Problem> ClusterModel::take(const ClusterState& befo
 // - nullopt, if the message can be dropped.
 std::optional<MessageId> ClusterModel::pruned(MessageId id, const NodeFacts& receiver,
                                               std::uint8_t term) const {
-  if (!reductions_.message_pruning) return id;
+  if (!reductions_.message_pruning) {
+    return id;
+  }
   const raft::Message& message = messages_[id];
   switch (relevance_of(message, receiver, term, bounds_)) {
     case Relevance::current:
@@ -191,18 +233,26 @@ void ClusterModel::prune_inbox(ClusterState& state, NodeIndex node) {
   const std::vector<MessageId>& inbox = messages_[state.inboxes[node]];
   kept_.clear();
   for (const MessageId message : inbox) {
-    if (const auto kept = pruned(message, receiver, term)) kept_.push_back(*kept);
+    if (const auto kept = pruned(message, receiver, term)) {
+      kept_.push_back(*kept);
+    }
   }
-  if (kept_ != inbox) state.inboxes[node] = messages_.intern_set(kept_);
+  if (kept_ != inbox) {
+    state.inboxes[node] = messages_.intern_set(kept_);
+  }
 }
 
 void ClusterModel::send(ClusterState& state, MessageSetId sent) {
   for (const MessageId message : messages_[sent]) {
     const NodeIndex receiver = index_of(messages_[message].to);
     const auto kept = pruned(message, nodes_.facts(state.nodes[receiver]), open_term(state));
-    if (!kept) continue;
+    if (!kept) {
+      continue;
+    }
     const MessageSetId inbox = messages_.with(state.inboxes[receiver], *kept);
-    if (std::exchange(state.inboxes[receiver], inbox) != inbox) respond_if_unchanged(state, receiver, *kept);
+    if (std::exchange(state.inboxes[receiver], inbox) != inbox) {
+      respond_if_unchanged(state, receiver, *kept);
+    }
   }
 }
 
@@ -211,9 +261,13 @@ void ClusterModel::send(ClusterState& state, MessageSetId sent) {
 // delivery only adds messages, so every step that was possible before it is still possible afterwards.
 // Without this, each subset of these deliveries would be a separate state.
 void ClusterModel::respond_if_unchanged(ClusterState& state, NodeIndex node, MessageId message) {
-  if (!reductions_.subsumption || nodes_.facts(state.nodes[node]).term < open_term(state)) return;
+  if (!reductions_.subsumption || nodes_.facts(state.nodes[node]).term < open_term(state)) {
+    return;
+  }
   const Transition transition = nodes_.transition(state.nodes[node], {.message = message});
-  if (transition.next == state.nodes[node]) send(state, transition.sent);
+  if (transition.next == state.nodes[node]) {
+    send(state, transition.sent);
+  }
 }
 
 CanonicalState ClusterModel::canonical(const ClusterState& state) {
@@ -242,19 +296,25 @@ CanonicalState ClusterModel::canonical(const ClusterState& state) {
           is_left_behind[node] ? std::to_underlying(nodes_.lasting_state(renamed)) | kLastingStateFlag
                                : std::to_underlying(renamed);
     }
-    if (smallest && candidate.key > smallest->key) continue;
+    if (smallest && candidate.key > smallest->key) {
+      continue;
+    }
     candidate.key.back() = std::to_underlying(image(state.history, p));
     for (NodeIndex node = 0; node < kNodeCount; ++node) {
       candidate.inboxes[symmetry_[p][node]] = messages_.image(state.inboxes[node], p);
     }
-    if (!smallest || candidate < *smallest) smallest = candidate;
+    if (!smallest || candidate < *smallest) {
+      smallest = candidate;
+    }
   }
   return *smallest;
 }
 
 HistoryId ClusterModel::intern(const History& history) {
   const auto [id, is_new] = history_ids_.intern(history);
-  if (is_new) histories_.add({.history = history});
+  if (is_new) {
+    histories_.add({.history = history});
+  }
   return id;
 }
 
@@ -262,7 +322,9 @@ HistoryId ClusterModel::image(HistoryId id, std::size_t permutation) {
   std::optional<HistoryId>& known = histories_[id].images[permutation];
   if (!known) {
     History history = histories_[id].history;
-    for (NodeSet& leaders : history.leaders) leaders = permuted(leaders, symmetry_[permutation]);
+    for (NodeSet& leaders : history.leaders) {
+      leaders = permuted(leaders, symmetry_[permutation]);
+    }
     history.committed = logs_.image(history.committed, permutation);
     history.committed_by = permuted(history.committed_by, symmetry_[permutation]);
     known = intern(history);

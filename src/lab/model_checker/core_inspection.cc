@@ -28,7 +28,9 @@ class KeyWriter {
 
  private:
   void write(std::uint64_t number) {
-    for (; number >= 0x80; number >>= 7U) key_->push_back(static_cast<char>(number | 0x80U));
+    for (; number >= 0x80; number >>= 7U) {
+      key_->push_back(static_cast<char>(number | 0x80U));
+    }
     key_->push_back(static_cast<char>(number));
   }
   template <class Tag, class Rep>
@@ -42,17 +44,23 @@ class KeyWriter {
   void write(const raft::Member& member) { write(member.id); }
   void write(const raft::Entry& entry) {
     (*this)(entry.index, entry.term, std::to_underlying(entry.kind));
-    if (entry.kind == raft::EntryKind::configuration) write(entry.data.view());
+    if (entry.kind == raft::EntryKind::configuration) {
+      write(entry.data.view());
+    }
   }
   template <class Value>
   void write(const std::optional<Value>& value) {
     write(value.has_value());
-    if (value) write(*value);
+    if (value) {
+      write(*value);
+    }
   }
   template <class Value>
   void write(const std::vector<Value>& values) {
     write(values.size());
-    for (const Value& value : values) write(value);
+    for (const Value& value : values) {
+      write(value);
+    }
   }
 
   std::string* key_;
@@ -63,7 +71,9 @@ class KeyWriter {
 void write_votes(KeyWriter& write, std::vector<raft::Vote> votes) {
   std::ranges::sort(votes, std::ranges::less{}, &raft::Vote::voter);
   write(votes.size());
-  for (const auto& [voter, granted] : votes) write(voter, granted);
+  for (const auto& [voter, granted] : votes) {
+    write(voter, granted);
+  }
 }
 
 void write_progress(KeyWriter& write, const raft::Progress& peer) {
@@ -98,8 +108,12 @@ void write_role(KeyWriter& write, const raft::Leader& leader) {
   const auto& [peers, term_start, round, heartbeat_elapsed, uncommitted_bytes, reads, transfer, by_operator] =
       leader;
   write(peers.size(), term_start, round, uncommitted_bytes, by_operator, transfer.has_value());
-  if (transfer) write(transfer->target, transfer->by_operator);
-  for (const raft::Progress& peer : peers) write_progress(write, peer);
+  if (transfer) {
+    write(transfer->target, transfer->by_operator);
+  }
+  for (const raft::Progress& peer : peers) {
+    write_progress(write, peer);
+  }
 }
 
 // For each unsynced batch, adds to `key` what the batch will make durable, and which messages wait for the
@@ -108,7 +122,9 @@ void write_role(KeyWriter& write, const raft::Leader& leader) {
 // checker then skips this state of the node, because duplicated requests could otherwise make the queue of
 // waiting messages grow without bound.
 bool write_durability(NodeKey& key, const raft::Durability& original) {
-  if (original.finished_batch() == original.last_batch()) return true;
+  if (original.finished_batch() == original.last_batch()) {
+    return true;
+  }
   raft::Durability durability = original;
   KeyWriter lasting(key.lasting);
   KeyWriter held(key.held);
@@ -117,7 +133,9 @@ bool write_durability(NodeKey& key, const raft::Durability& original) {
     const std::vector<raft::Message> released = durability.release();
     held(released.size());
     for (const raft::Message& message : released) {
-      if (std::ranges::count(released, message) > 1) return false;
+      if (std::ranges::count(released, message) > 1) {
+        return false;
+      }
       held(raft::describe(message));
     }
   }
@@ -131,7 +149,9 @@ void write_disk(NodeKey& key, const ModelNode& node) {
   in_term(node.disk().hard_state.voted_for);
   for (const raft::StorageBatch& batch : node.unsynced()) {
     lasting(batch.entries, batch.hard_state.has_value());
-    if (!batch.hard_state) continue;
+    if (!batch.hard_state) {
+      continue;
+    }
     lasting(batch.hard_state->term);
     in_term(batch.hard_state->voted_for);
   }
@@ -144,7 +164,9 @@ raft::HardState hard_state_of(const raft::Core& core) { return core.machine().ha
 std::vector<raft::Entry> entries_of(const raft::Core& core) {
   const raft::Log& log = core.machine().log;
   std::vector<raft::Entry> entries;
-  for (raft::Index index(1); index <= log.last(); index = index.next()) entries.push_back(*log.cached(index));
+  for (raft::Index index(1); index <= log.last(); index = index.next()) {
+    entries.push_back(*log.cached(index));
+  }
   return entries;
 }
 
@@ -166,7 +188,9 @@ std::optional<NodeKey> key_of(const ModelNode& node) {
   in_term(hard_state.voted_for, role.index());
   std::visit([&](const auto& data) { write_role(in_term, data); }, role);
   write_disk(key, node);
-  if (!write_durability(key, durability)) return std::nullopt;
+  if (!write_durability(key, durability)) {
+    return std::nullopt;
+  }
   return key;
 }
 

@@ -29,7 +29,9 @@ LogId LogTable::image(LogId log, std::size_t permutation) {
   std::optional<LogId>& known = logs_[log].images[permutation];
   if (!known) {
     std::vector<raft::Entry> renamed = logs_[log].entries;
-    for (raft::Entry& entry : renamed) entry = permuted(entry, symmetry_[permutation]);
+    for (raft::Entry& entry : renamed) {
+      entry = permuted(entry, symmetry_[permutation]);
+    }
     known = intern(renamed);
   }
   return *known;

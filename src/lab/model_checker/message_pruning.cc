@@ -18,13 +18,19 @@ bool has_body(const raft::Message& message) {
 // The caller must ensure that `message` has the receiver's current term, and that no crash can return the
 // receiver to an earlier term.
 bool is_useless_response(const raft::Message& message, const NodeFacts& receiver, const Bounds& bounds) {
-  if (has_body<raft::VoteResponse>(message)) return receiver.role != raft::Role::candidate;
+  if (has_body<raft::VoteResponse>(message)) {
+    return receiver.role != raft::Role::candidate;
+  }
   if (const auto* response = std::get_if<raft::HeartbeatResponse>(&message.body)) {
     return receiver.role != raft::Role::leader || response->round == 0;
   }
   const auto* response = std::get_if<raft::AppendResponse>(&message.body);
-  if (response == nullptr) return false;
-  if (receiver.role != raft::Role::leader) return true;
+  if (response == nullptr) {
+    return false;
+  }
+  if (receiver.role != raft::Role::leader) {
+    return true;
+  }
   // The leader ignores a rejection if `rejected_prev` is at or below the peer's match index, the highest
   // index that the peer has acknowledged. Such a rejection stays useless as long as the match index cannot
   // decrease. The match index decreases only if the peer is removed and then added again, which takes two
@@ -42,7 +48,9 @@ Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver, 
   const std::uint64_t term = message.term.value();
   // The receiver's term can never fall below this one, even in a crash.
   const std::uint8_t lowest_term = bounds.crashes_lose_terms ? receiver.synced_term : receiver.term;
-  if (has_body<raft::PreVoteRequest>(message)) return Relevance::current;
+  if (has_body<raft::PreVoteRequest>(message)) {
+    return Relevance::current;
+  }
   if (const auto* response = std::get_if<raft::PreVoteResponse>(&message.body)) {
     return obsolete_if(response->next_term.value() <= lowest_term &&
                        (response->granted || term <= lowest_term));
@@ -52,7 +60,9 @@ Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver, 
   // so most messages with a term below `open_term` are no longer needed. But a TimeoutNow from term T moves
   // its receiver to term T + 1, by starting an election. A TimeoutNow is therefore still needed if T + 1
   // equals `open_term`.
-  if (has_body<raft::TimeoutNow>(message)) return obsolete_if(term < lowest_term || term + 1 < open_term);
+  if (has_body<raft::TimeoutNow>(message)) {
+    return obsolete_if(term < lowest_term || term + 1 < open_term);
+  }
   if (term < std::max(lowest_term, open_term)) {
     return has_body<raft::AppendRequest, raft::HeartbeatRequest>(message) ? Relevance::from_past_leader
                                                                           : Relevance::obsolete;

@@ -25,7 +25,9 @@ MessageSetId MessageTable::intern_set(std::vector<MessageId> messages) {
   std::ranges::sort(messages);
   messages.erase(std::ranges::unique(messages).begin(), messages.end());
   const auto [id, is_new] = set_ids_.intern(messages);
-  if (!is_new) return id;
+  if (!is_new) {
+    return id;
+  }
   StoredSet set{.members = std::move(messages)};
   for (const MessageId member : set.members) {
     set.signature |= messages_[member].signature;
@@ -35,7 +37,9 @@ MessageSetId MessageTable::intern_set(std::vector<MessageId> messages) {
 }
 
 MessageSetId MessageTable::with(MessageSetId set, MessageId message) {
-  if (std::ranges::binary_search(sets_[set].members, message)) return set;
+  if (std::ranges::binary_search(sets_[set].members, message)) {
+    return set;
+  }
   const auto [found, is_new] = unions_.try_emplace({set, message});
   if (is_new) {
     std::vector<MessageId> members = sets_[set].members;
@@ -51,16 +55,22 @@ bool MessageTable::includes(MessageSetId superset, MessageSetId subset) const {
 
 MessageId MessageTable::image(MessageId id, std::size_t permutation) {
   std::optional<MessageId>& known = messages_[id].images[permutation];
-  if (!known) known = intern(permuted(messages_[id].message, symmetry_[permutation]));
+  if (!known) {
+    known = intern(permuted(messages_[id].message, symmetry_[permutation]));
+  }
   return *known;
 }
 
 MessageSetId MessageTable::image(MessageSetId id, std::size_t permutation) {
-  if (permutation == 0) return id;
+  if (permutation == 0) {
+    return id;
+  }
   std::optional<MessageSetId>& known = sets_[id].images[permutation];
   if (!known) {
     std::vector<MessageId> members = sets_[id].members;
-    for (MessageId& member : members) member = image(member, permutation);
+    for (MessageId& member : members) {
+      member = image(member, permutation);
+    }
     known = intern_set(std::move(members));
   }
   return *known;

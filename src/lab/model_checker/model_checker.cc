@@ -19,7 +19,9 @@ constexpr std::uint64_t kLargestStateLimit = 2'000'000'000;
 // reason is known. With this reduction, the search explores only runs in which the steps of a term come
 // before those of any later term.
 std::optional<std::string_view> term_order_obstacle(const Bounds& bounds) {
-  if (bounds.pre_vote) return "pre-votes pass between nodes in different terms";
+  if (bounds.pre_vote) {
+    return "pre-votes pass between nodes in different terms";
+  }
   if (bounds.crashes_lose_terms && bounds.crashes > 0 && bounds.pending_writes > 0) {
     return "a crash can return a node to an earlier term";
   }
@@ -28,10 +30,18 @@ std::optional<std::string_view> term_order_obstacle(const Bounds& bounds) {
 
 std::string describe_reductions(const Reductions& reductions) {
   std::vector<std::string_view> names;
-  if (reductions.symmetry) names.emplace_back("symmetry");
-  if (reductions.term_order) names.emplace_back("term order");
-  if (reductions.message_pruning) names.emplace_back("message pruning");
-  if (reductions.subsumption) names.emplace_back("subsumption");
+  if (reductions.symmetry) {
+    names.emplace_back("symmetry");
+  }
+  if (reductions.term_order) {
+    names.emplace_back("term order");
+  }
+  if (reductions.message_pruning) {
+    names.emplace_back("message pruning");
+  }
+  if (reductions.subsumption) {
+    names.emplace_back("subsumption");
+  }
   return names.empty() ? "none" : fmt::format("{}", fmt::join(names, ", "));
 }
 
@@ -67,7 +77,9 @@ std::string_view name_of(Property property) {
 }
 
 std::expected<Report, std::string> check(const Bounds& bounds, const Options& options) {
-  if (auto valid = validate(bounds); !valid) return std::unexpected(valid.error());
+  if (auto valid = validate(bounds); !valid) {
+    return std::unexpected(valid.error());
+  }
   if (options.max_states == 0 || options.max_states > kLargestStateLimit) {
     return std::unexpected(fmt::format("the limit on states must be between 1 and {}, not {}",
                                        kLargestStateLimit, options.max_states));
@@ -109,7 +121,9 @@ std::expected<Report, std::string> check(const Bounds& bounds, const Options& op
 std::string format_report(const Report& report) {
   std::string text = fmt::format("Bounds: {}\nReductions: {}\n", describe(report.bounds),
                                  describe_reductions(report.reductions));
-  for (const std::string& note : report.notes) text += "  " + note + "\n";
+  for (const std::string& note : report.notes) {
+    text += "  " + note + "\n";
+  }
   text +=
       fmt::format("Explored: {} distinct states, {} transitions, depth {} ({} node states, {} outcomes)\n",
                   report.states, report.transitions, report.depth, report.node_states, report.outcomes);

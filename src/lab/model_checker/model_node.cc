@@ -61,12 +61,20 @@ ModelNode::ModelNode(const Bounds& bounds, NodeIndex index)
       applied_(kBootstrapIndex) {}
 
 std::optional<NodeStep> ModelNode::step(const Event& event) const {
-  if (!is_possible(event)) return std::nullopt;
+  if (!is_possible(event)) {
+    return std::nullopt;
+  }
   NodeStep result{.node = *this};
-  if (!result.node.apply(event)) return std::nullopt;
+  if (!result.node.apply(event)) {
+    return std::nullopt;
+  }
   result.node.drain(result.sent, result.problem);
-  if (result.node.core_.term().value() > kBootstrapTerm.value() + bounds_->terms) return std::nullopt;
-  if (!bounds_->pre_vote) std::erase_if(result.sent, is_pre_vote_request);
+  if (result.node.core_.term().value() > kBootstrapTerm.value() + bounds_->terms) {
+    return std::nullopt;
+  }
+  if (!bounds_->pre_vote) {
+    std::erase_if(result.sent, is_pre_vote_request);
+  }
   return result;
 }
 
@@ -138,10 +146,14 @@ void ModelNode::expire_lease() {
 void ModelNode::time_out() {
   expire_lease();
   core_.campaign();
-  if (bounds_->pre_vote) return;
+  if (bounds_->pre_vote) {
+    return;
+  }
   const raft::Member self = core_.config().self;
   for (const raft::Member& voter : members_of(kAllNodes ^ only(index_of(self)))) {
-    if (core_.role() != raft::Role::pre_candidate) return;
+    if (core_.role() != raft::Role::pre_candidate) {
+      return;
+    }
     core_.step({.from = voter,
                 .to = self,
                 .term = core_.term(),
@@ -171,7 +183,9 @@ bool ModelNode::change_membership(NodeSet voters) {
 void ModelNode::sync_oldest_batch() {
   const raft::StorageBatch batch = std::move(unsynced_.front());
   unsynced_.erase(unsynced_.begin());
-  if (batch.hard_state) disk_.hard_state = *batch.hard_state;
+  if (batch.hard_state) {
+    disk_.hard_state = *batch.hard_state;
+  }
   if (!batch.entries.empty()) {
     const std::size_t kept = batch.entries.front().index.value() - 1;
     base::ensure(kept <= disk_.entries.size(), "a batch must not leave a gap in the log");
@@ -196,8 +210,12 @@ void ModelNode::drain(std::vector<raft::Message>& sent, std::optional<Problem>& 
       }
       core_.applied(entry.index);
     }
-    if (output.store) unsynced_.push_back(std::move(*output.store));
-    if (unsynced_.size() > bounds_->pending_writes) sync_oldest_batch();
+    if (output.store) {
+      unsynced_.push_back(std::move(*output.store));
+    }
+    if (unsynced_.size() > bounds_->pending_writes) {
+      sync_oldest_batch();
+    }
   }
 }
 

@@ -20,8 +20,12 @@ std::uint64_t transition_key(NodeStateId state, Input input) {
 std::optional<Problem> broken_core_invariant(const ModelNode& before, const ModelNode& after,
                                              EventKind kind) {
   std::vector<std::string> broken = raft::broken_invariants(after.core());
-  if (broken.empty() && kind != EventKind::crash) broken = raft::broken_changes(before.core(), after.core());
-  if (broken.empty()) return std::nullopt;
+  if (broken.empty() && kind != EventKind::crash) {
+    broken = raft::broken_changes(before.core(), after.core());
+  }
+  if (broken.empty()) {
+    return std::nullopt;
+  }
   return Problem{
       Property::core_invariants,
       fmt::format("{} breaks invariant {}", raft::describe(after.core().config().self), broken[0])};
@@ -38,7 +42,9 @@ NodeTable::NodeTable(const Bounds& bounds, Symmetry symmetry, MessageTable& mess
   }
   for (NodeIndex index = 0; index < kNodeCount; ++index) {
     PerPermutation<NodeStateId> images{};
-    for (std::size_t p = 0; p < symmetry_.size(); ++p) images[p] = initial_[symmetry_[p][index]];
+    for (std::size_t p = 0; p < symmetry_.size(); ++p) {
+      images[p] = initial_[symmetry_[p][index]];
+    }
     base::ensure(link_images(images), "the initial state must be symmetric");
   }
 }
@@ -87,7 +93,9 @@ Transition NodeTable::run_core(NodeStateId state, Input input) {
   const Representative& before = nodes_[state];
   std::optional<NodeStep> step = before.node.step(event_of(input));
   const std::optional<NodeKey> key = step ? key_of(step->node) : std::nullopt;
-  if (!key) return {.next = state};
+  if (!key) {
+    return {.next = state};
+  }
 
   Transition result{.next = state};
   // A request's only effect may be to queue a response that waits for a batch to be synced. The node's state
@@ -97,12 +105,18 @@ Transition NodeTable::run_core(NodeStateId state, Input input) {
   // of its own.
   if (key->in_term != before.in_term_key || lasting_ids_.intern(key->lasting).first != lasting_state(state)) {
     result.next = intern(step->node, *key);
-    if (!step->problem) step->problem = broken_core_invariant(before.node, step->node, input.kind);
+    if (!step->problem) {
+      step->problem = broken_core_invariant(before.node, step->node, input.kind);
+    }
   }
   std::vector<MessageId> sent;
-  for (const raft::Message& message : step->sent) sent.push_back(messages_->intern(message));
+  for (const raft::Message& message : step->sent) {
+    sent.push_back(messages_->intern(message));
+  }
   result.sent = messages_->intern_set(std::move(sent));
-  if (step->problem) result.problem = problems_.add(std::move(*step->problem));
+  if (step->problem) {
+    result.problem = problems_.add(std::move(*step->problem));
+  }
   return result;
 }
 
@@ -113,7 +127,9 @@ Transition NodeTable::run_under_all_permutations(NodeStateId state, Input input)
   for (std::size_t p = 0; p < symmetry_.size(); ++p) {
     Input renamed = input;
     renamed.nodes = permuted(input.nodes, symmetry_[p]);
-    if (input.has_message()) renamed.message = messages_->image(input.message, p);
+    if (input.has_message()) {
+      renamed.message = messages_->image(input.message, p);
+    }
     results[p] = run_core(image(state, p), renamed);
     transitions_.emplace(transition_key(image(state, p), renamed), results[p]);
     next_states[p] = results[p].next;
@@ -130,9 +146,13 @@ bool NodeTable::link_images(const PerPermutation<NodeStateId>& states) {
   bool is_consistent = true;
   for (std::size_t p = 0; p < symmetry_.size(); ++p) {
     PerPermutation<NodeStateId> images{};
-    for (std::size_t q = 0; q < symmetry_.size(); ++q) images[q] = states[compose(symmetry_, p, q)];
+    for (std::size_t q = 0; q < symmetry_.size(); ++q) {
+      images[q] = states[compose(symmetry_, p, q)];
+    }
     auto& known = summaries_[std::to_underlying(states[p])].images;
-    if (!known) known = images;
+    if (!known) {
+      known = images;
+    }
     is_consistent = is_consistent && known == images && facts(states[p]) == image_of(facts(states[0]), p);
   }
   return is_consistent;
@@ -142,7 +162,9 @@ NodeFacts NodeTable::image_of(const NodeFacts& original, std::size_t permutation
   const Permutation& renaming = symmetry_[permutation];
   NodeFacts result = original;
   result.voters = permuted(original.voters, renaming);
-  for (NodeIndex node = 0; node < kNodeCount; ++node) result.match[renaming[node]] = original.match[node];
+  for (NodeIndex node = 0; node < kNodeCount; ++node) {
+    result.match[renaming[node]] = original.match[node];
+  }
   result.log = logs_->image(original.log, permutation);
   result.synced_log = logs_->image(original.synced_log, permutation);
   return result;

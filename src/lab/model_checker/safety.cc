@@ -27,17 +27,23 @@ bool is_quorum(NodeSet nodes, const Voters& voters) {
 NodeSet nodes_that_synced(const LogTable& logs, const ObservedStep& step, LogId log) {
   NodeSet holders = 0;
   for (NodeIndex node = 0; node < kNodeCount; ++node) {
-    if (logs.starts_with(step.nodes[node].synced_log, log)) holders |= only(node);
+    if (logs.starts_with(step.nodes[node].synced_log, log)) {
+      holders |= only(node);
+    }
   }
   return holders;
 }
 
 std::optional<Problem> record_leader(const ObservedStep& step, History& history) {
   const NodeFacts& actor = step.nodes[step.actor];
-  if (actor.role != raft::Role::leader) return std::nullopt;
+  if (actor.role != raft::Role::leader) {
+    return std::nullopt;
+  }
   NodeSet& leaders = history.leaders[actor.term];
   leaders |= only(step.actor);
-  if (leaders == only(step.actor)) return std::nullopt;
+  if (leaders == only(step.actor)) {
+    return std::nullopt;
+  }
   const std::vector<raft::Member> both = members_of(leaders);
   return Problem{Property::election_safety,
                  fmt::format("{} and {} were both elected in term {}", raft::describe(both[0]),
@@ -50,7 +56,9 @@ std::optional<Problem> record_commit(const LogTable& logs, const ObservedStep& s
     history.commits[term] = std::max(history.commits[term], actor.commit);
   }
   const LogId committed = logs.prefix(actor.log, actor.commit);
-  if (logs.starts_with(history.committed, committed)) return std::nullopt;
+  if (logs.starts_with(history.committed, committed)) {
+    return std::nullopt;
+  }
   if (!logs.starts_with(committed, history.committed)) {
     return Problem{
         Property::state_machine_safety,
@@ -69,12 +77,18 @@ std::optional<Problem> record_commit(const LogTable& logs, const ObservedStep& s
 
 std::optional<Problem> check_log_matching(const LogTable& logs, const ObservedStep& step) {
   const LogId log = step.nodes[step.actor].log;
-  if (log == step.actor_before.log) return std::nullopt;
+  if (log == step.actor_before.log) {
+    return std::nullopt;
+  }
   for (NodeIndex node = 0; node < kNodeCount; ++node) {
     const LogId other = step.nodes[node].log;
     for (std::size_t index = std::min(logs.length(log), logs.length(other)); index > 0; --index) {
-      if (logs.prefix(log, index) == logs.prefix(other, index)) break;
-      if (logs.entries(log)[index - 1].term != logs.entries(other)[index - 1].term) continue;
+      if (logs.prefix(log, index) == logs.prefix(other, index)) {
+        break;
+      }
+      if (logs.entries(log)[index - 1].term != logs.entries(other)[index - 1].term) {
+        continue;
+      }
       return Problem{
           Property::log_matching,
           fmt::format("{} and {} have the same term at index {}, but their logs differ up to there",
@@ -88,9 +102,13 @@ std::optional<Problem> check_leader_completeness(const LogTable& logs, const Obs
                                                  const History& history) {
   for (NodeIndex node = 0; node < kNodeCount; ++node) {
     const NodeFacts& leader = step.nodes[node];
-    if (leader.role != raft::Role::leader) continue;
+    if (leader.role != raft::Role::leader) {
+      continue;
+    }
     const LogId required = logs.prefix(history.committed, history.commits[leader.term]);
-    if (logs.starts_with(leader.log, required)) continue;
+    if (logs.starts_with(leader.log, required)) {
+      continue;
+    }
     return Problem{
         Property::leader_completeness,
         fmt::format("{} leads term {} with the log {}, but {} is committed", node_name(node), leader.term,
@@ -101,7 +119,9 @@ std::optional<Problem> check_leader_completeness(const LogTable& logs, const Obs
 
 std::optional<Problem> check_durability(const LogTable& logs, const ObservedStep& step,
                                         const History& history) {
-  if (is_quorum(nodes_that_synced(logs, step, history.committed), history.committed_by)) return std::nullopt;
+  if (is_quorum(nodes_that_synced(logs, step, history.committed), history.committed_by)) {
+    return std::nullopt;
+  }
   return Problem{Property::durability, fmt::format("{} is committed, but is not synced on a quorum",
                                                    describe_log(logs.entries(history.committed)))};
 }
@@ -125,10 +145,18 @@ void forget_terms_before(History& history, std::uint8_t term) {
 }
 
 std::optional<Problem> check_step(const LogTable& logs, const ObservedStep& step, History& history) {
-  if (auto problem = record_leader(step, history)) return problem;
-  if (auto problem = check_log_matching(logs, step)) return problem;
-  if (auto problem = record_commit(logs, step, history)) return problem;
-  if (auto problem = check_leader_completeness(logs, step, history)) return problem;
+  if (auto problem = record_leader(step, history)) {
+    return problem;
+  }
+  if (auto problem = check_log_matching(logs, step)) {
+    return problem;
+  }
+  if (auto problem = record_commit(logs, step, history)) {
+    return problem;
+  }
+  if (auto problem = check_leader_completeness(logs, step, history)) {
+    return problem;
+  }
   return check_durability(logs, step, history);
 }
 

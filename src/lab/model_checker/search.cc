@@ -35,9 +35,13 @@ class BreadthFirstSearch {
       for (std::size_t left = queue_.size(); left > 0 && !report_.violation; --left) {
         expand(queue_.front());
         queue_.pop_front();
-        if (auto reason = interruption()) return std::unexpected(std::move(*reason));
+        if (auto reason = interruption()) {
+          return std::unexpected(std::move(*reason));
+        }
       }
-      if (!queue_.empty()) ++report_.depth;
+      if (!queue_.empty()) {
+        ++report_.depth;
+      }
     }
     report_.states = visited_.size();
     report_.node_states = model_.nodes().size();
@@ -55,7 +59,9 @@ class BreadthFirstSearch {
   };
 
   void expand(const Queued& queued) {
-    if (visited_.is_superseded(queued.id)) return;
+    if (visited_.is_superseded(queued.id)) {
+      return;
+    }
     if (std::optional<FailedStep> failed = model_.expand(queued.state, successors_)) {
       std::vector<Step> path = visited_.path_to(queued.id);
       path.push_back(failed->step);
@@ -65,12 +71,16 @@ class BreadthFirstSearch {
       return;
     }
     report_.transitions += successors_.size();
-    for (const Successor& successor : successors_) visit(successor.state, queued.id, successor.step);
+    for (const Successor& successor : successors_) {
+      visit(successor.state, queued.id, successor.step);
+    }
   }
 
   void visit(const ClusterState& state, StateId parent, const Step& step) {
     const std::optional<StateId> id = visited_.add(model_.canonical(state), state.budget, parent, step);
-    if (!id) return;
+    if (!id) {
+      return;
+    }
     queue_.push_back({.id = *id, .state = state});
     record_outcomes(state);
   }
@@ -86,14 +96,20 @@ class BreadthFirstSearch {
       for (NodeIndex node = 0; node < kNodeCount; ++node) {
         outcome[model_.symmetry()[p][node]] = nodes.outcome(nodes.image(state.nodes[node], p));
       }
-      if (!outcomes_.insert(outcome).second && p == 0) return;
+      if (!outcomes_.insert(outcome).second && p == 0) {
+        return;
+      }
     }
   }
 
   std::optional<Interruption> interruption() {
     using Cause = Interruption::Cause;
-    if (const auto& step = model_.nodes().asymmetry()) return Interruption{Cause::asymmetry, *step};
-    if (const auto& step = model_.term_disorder()) return Interruption{Cause::term_disorder, *step};
+    if (const auto& step = model_.nodes().asymmetry()) {
+      return Interruption{Cause::asymmetry, *step};
+    }
+    if (const auto& step = model_.term_disorder()) {
+      return Interruption{Cause::term_disorder, *step};
+    }
     const std::uint64_t node_states = model_.nodes().size();
     if (report_.violation || visited_.size() + kStatesPerNodeState * node_states <= max_states_) {
       return std::nullopt;

@@ -24,13 +24,19 @@ class PathCompleter {
       take_all_responses();
       const Transition transition = transition_of(step);
       const bool is_only_response = transition.next == states_[step.actor] && &step != &path.back();
-      if (!is_only_response) record(step, transition, true);
+      if (!is_only_response) {
+        record(step, transition, true);
+      }
     }
     std::vector<Step> needed;
     for (std::size_t i = taken_.size(); i-- > 0;) {
-      if (!taken_[i].is_needed) continue;
+      if (!taken_[i].is_needed) {
+        continue;
+      }
       const Step& step = taken_[i].step;
-      if (step.input.has_message()) taken_[first_sender_.at(step.input.message)].is_needed = true;
+      if (step.input.has_message()) {
+        taken_[first_sender_.at(step.input.message)].is_needed = true;
+      }
       needed.push_back(step);
     }
     std::ranges::reverse(needed);
@@ -49,7 +55,9 @@ class PathCompleter {
 
   void record(const Step& step, const Transition& transition, bool is_needed) {
     for (const MessageId message : model_->messages()[transition.sent]) {
-      if (first_sender_.try_emplace(message, taken_.size()).second) sent_.push_back(message);
+      if (first_sender_.try_emplace(message, taken_.size()).second) {
+        sent_.push_back(message);
+      }
     }
     states_[step.actor] = transition.next;
     taken_.push_back({.step = step, .is_needed = is_needed});
@@ -60,7 +68,9 @@ class PathCompleter {
     for (std::size_t i = 0; i < sent_.size(); ++i) {
       const Step step{.actor = index_of(model_->messages()[sent_[i]].to), .input = {.message = sent_[i]}};
       const Transition transition = transition_of(step);
-      if (transition.next == states_[step.actor]) record(step, transition, false);
+      if (transition.next == states_[step.actor]) {
+        record(step, transition, false);
+      }
     }
   }
 
@@ -75,7 +85,9 @@ class PathCompleter {
 
 std::vector<TraceStep> trace_of(ClusterModel& model, std::span<const Step> path) {
   std::vector<ModelNode> nodes;
-  for (NodeIndex node = 0; node < kNodeCount; ++node) nodes.emplace_back(model.bounds(), node);
+  for (NodeIndex node = 0; node < kNodeCount; ++node) {
+    nodes.emplace_back(model.bounds(), node);
+  }
   std::vector<raft::Message> network;
   std::vector<TraceStep> trace;
   for (const Step& step : PathCompleter(model).complete(path)) {

@@ -19,13 +19,17 @@ VisitedStates::VisitedStates(const MessageTable& messages, bool use_subsumption)
 std::optional<StateId> VisitedStates::add(const CanonicalState& state, const Budget& budget, StateId parent,
                                           const Step& step) {
   const std::tuple whole{state.key, state.inboxes, budget};
-  if (known_.contains(whole)) return std::nullopt;
+  if (known_.contains(whole)) {
+    return std::nullopt;
+  }
   if (use_subsumption_) {
     Listed added{.inboxes = state.inboxes, .budget = budget, .id = static_cast<StateId>(origins_.size())};
     for (NodeIndex node = 0; node < kNodeCount; ++node) {
       added.signatures[node] = messages_->signature(state.inboxes[node]);
     }
-    if (!add_unless_subsumed(lists_[state.key], added)) return std::nullopt;
+    if (!add_unless_subsumed(lists_[state.key], added)) {
+      return std::nullopt;
+    }
   }
   known_.insert(whole);
   superseded_.push_back(false);
@@ -38,11 +42,17 @@ bool VisitedStates::add_unless_subsumed(std::vector<Listed>& list, const Listed&
     return false;
   }
   std::erase_if(list, [&](const Listed& known) {
-    if (!subsumes(added, known)) return false;
-    if (known.id >= first_at_depth_) superseded_[std::to_underlying(known.id)] = true;
+    if (!subsumes(added, known)) {
+      return false;
+    }
+    if (known.id >= first_at_depth_) {
+      superseded_[std::to_underlying(known.id)] = true;
+    }
     return true;
   });
-  if (list.size() == kMaxListLength) list.erase(list.begin());
+  if (list.size() == kMaxListLength) {
+    list.erase(list.begin());
+  }
   list.push_back(added);
   return true;
 }
@@ -52,7 +62,9 @@ bool VisitedStates::subsumes(const Listed& larger, const Listed& smaller) const 
   for (NodeIndex node = 0; node < kNodeCount; ++node) {
     missing |= smaller.signatures[node] & ~larger.signatures[node];
   }
-  if (missing != 0) return false;
+  if (missing != 0) {
+    return false;
+  }
   return std::ranges::equal(larger.budget, smaller.budget, std::greater_equal{}) &&
          std::ranges::equal(larger.inboxes, smaller.inboxes, [&](MessageSetId superset, MessageSetId subset) {
            return messages_->includes(superset, subset);
@@ -61,7 +73,9 @@ bool VisitedStates::subsumes(const Listed& larger, const Listed& smaller) const 
 
 std::vector<Step> VisitedStates::path_to(StateId id) const {
   std::vector<Step> path;
-  for (; origins_[id].parent != StateId::none; id = origins_[id].parent) path.push_back(origins_[id].step);
+  for (; origins_[id].parent != StateId::none; id = origins_[id].parent) {
+    path.push_back(origins_[id].step);
+  }
   std::ranges::reverse(path);
   return path;
 }

@@ -18,7 +18,9 @@ json servers_json(const StepOutcome& outcome) {
   json servers = json::array();
   for (const ServerState& server : outcome.servers) {
     json texts = json::array();
-    for (const ChatMessage& message : server.messages) texts.push_back(message.text);
+    for (const ChatMessage& message : server.messages) {
+      texts.push_back(message.text);
+    }
     servers.push_back({{"id", server.id.value()},
                        {"isRunning", server.is_running},
                        {"isLeader", server.is_running && server.believes_it_leads},
@@ -30,7 +32,9 @@ json servers_json(const StepOutcome& outcome) {
 json violations_json(const RunRecord& record, std::size_t step) {
   json violations = json::array();
   for (const Violation& violation : record.violations) {
-    if (record.events[violation.event].step != step) continue;
+    if (record.events[violation.event].step != step) {
+      continue;
+    }
     violations.push_back(
         {{"headline", violation_headline(violation.promise)}, {"explanation", violation.explanation}});
   }
@@ -49,7 +53,9 @@ std::string catalog_json() {
     examples.push_back({{"name", example.name}, {"trace", json::parse(format_trace(example.trace))}});
   }
   json promises = json::array();
-  for (const Promise promise : kAllPromises) promises.push_back(promise_title(promise));
+  for (const Promise promise : kAllPromises) {
+    promises.push_back(promise_title(promise));
+  }
   return json{{"protocols", protocols}, {"examples", examples}, {"promises", promises}}.dump();
 }
 

@@ -32,25 +32,41 @@ bool is_loopback_host_header(std::string_view host) {
 PageResponse unknown_page_path() { return page_error(404, "The lab has no page at this address."); }
 
 PageResponse answer_page_get(std::string_view path) {
-  if (path == "/api/catalog") return {200, kJsonType, catalog_json()};
-  if (path == "/diagram.css") return {200, "text/css; charset=utf-8", diagram_style_sheet()};
+  if (path == "/api/catalog") {
+    return {200, kJsonType, catalog_json()};
+  }
+  if (path == "/diagram.css") {
+    return {200, "text/css; charset=utf-8", diagram_style_sheet()};
+  }
   for (const base::EmbeddedFile& file : embedded_page_files()) {
-    if (file.path == path) return {200, file.content_type, std::string(file.identity)};
+    if (file.path == path) {
+      return {200, file.content_type, std::string(file.identity)};
+    }
   }
   return unknown_page_path();
 }
 
 PageResponse answer_page_post(std::string_view path, std::string_view body) {
   const bool wants_run = path.starts_with(kRunPrefix);
-  if (path != "/api/trace" && !wants_run && !path.starts_with(kDiagramPrefix)) return unknown_page_path();
+  if (path != "/api/trace" && !wants_run && !path.starts_with(kDiagramPrefix)) {
+    return unknown_page_path();
+  }
   const auto trace = parse_trace(body);
-  if (!trace) return page_error(400, trace.error());
-  if (path == "/api/trace") return {200, kJsonType, format_trace(*trace)};
+  if (!trace) {
+    return page_error(400, trace.error());
+  }
+  if (path == "/api/trace") {
+    return {200, kJsonType, format_trace(*trace)};
+  }
 
   const Protocol* protocol =
       find_protocol(path.substr(wants_run ? kRunPrefix.size() : kDiagramPrefix.size()));
-  if (protocol == nullptr) return page_error(404, "The lab has no protocol with this name.");
-  if (wants_run) return {200, kJsonType, run_json(*trace, *protocol)};
+  if (protocol == nullptr) {
+    return page_error(404, "The lab has no protocol with this name.");
+  }
+  if (wants_run) {
+    return {200, kJsonType, run_json(*trace, *protocol)};
+  }
   // The title describes the run under the trace's own protocol, and may be untrue for another one.
   const std::string title = protocol->name == trace->protocol ? trace->title : "The same faults";
   return {200, "image/svg+xml",
@@ -68,8 +84,12 @@ PageResponse answer_page_request(const PageRequest& request) {
     return page_error(403, "The lab answers only requests from its own page.");
   }
   const std::string_view path = request.target.substr(0, request.target.find('?'));
-  if (request.method == "GET" || request.method == "HEAD") return answer_page_get(path);
-  if (request.method == "POST") return answer_page_post(path, request.body);
+  if (request.method == "GET" || request.method == "HEAD") {
+    return answer_page_get(path);
+  }
+  if (request.method == "POST") {
+    return answer_page_post(path, request.body);
+  }
   return page_error(501, "The lab supports only GET, HEAD and POST.");
 }
 

@@ -51,7 +51,9 @@ class PageConnection : public std::enable_shared_from_this<PageConnection> {
 
  private:
   void on_request(error_code error) {
-    if (error == http::error::end_of_stream || error == boost::beast::error::timeout) return;
+    if (error == http::error::end_of_stream || error == boost::beast::error::timeout) {
+      return;
+    }
     if (error == http::error::body_limit) {
       respond(page_error(413, fmt::format("A trace may have at most {} KiB.", kMaxTraceBytes / 1024)));
     } else if (error) {
@@ -83,11 +85,17 @@ class PageConnection : public std::enable_shared_from_this<PageConnection> {
     response_.set("X-Content-Type-Options", "nosniff");
     response_.keep_alive(false);
     response_.content_length(answer.body.size());
-    if (parser_.get().method() != http::verb::head) response_.body() = std::move(answer.body);
+    if (parser_.get().method() != http::verb::head) {
+      response_.body() = std::move(answer.body);
+    }
     stream_.expires_after(kPageConnectionTimeout);
     http::async_write(stream_, response_, [self = shared_from_this()](error_code error, std::size_t) {
-      if (error) return;
-      if (self->stream_.socket().shutdown(asio::socket_base::shutdown_send, error)) return;
+      if (error) {
+        return;
+      }
+      if (self->stream_.socket().shutdown(asio::socket_base::shutdown_send, error)) {
+        return;
+      }
       self->discard_input();
     });
   }
@@ -97,7 +105,9 @@ class PageConnection : public std::enable_shared_from_this<PageConnection> {
   void discard_input() {
     stream_.async_read_some(asio::buffer(discarded_),
                             [self = shared_from_this()](error_code error, std::size_t) {
-                              if (!error) self->discard_input();
+                              if (!error) {
+                                self->discard_input();
+                              }
                             });
   }
 

@@ -39,12 +39,16 @@ std::string draw_lanes(const DiagramLayout& layout, VerticalRange range) {
     int y = range.top;
     const auto draw_until = [&](std::string_view css_class, int until) {
       until = std::min(until, range.bottom);
-      if (until <= y) return;
+      if (until <= y) {
+        return;
+      }
       svg += svg_line(css_class, {lane_x(lane), y}, {lane_x(lane), until});
       y = until;
     };
     for (const Downtime& downtime : layout.downtimes) {
-      if (downtime.lane != lane) continue;
+      if (downtime.lane != lane) {
+        continue;
+      }
       draw_until("lane", downtime.top);
       draw_until("downtime", downtime.bottom);
     }
@@ -70,13 +74,23 @@ std::string draw_step(const DiagramLayout& layout, std::size_t index) {
   const StepLayout& step = layout.steps[index];
   const VerticalRange range{step.caption_bottom, step.bottom};
   std::string svg;
-  for (const PartitionSpan& partition : layout.partitions) svg += svg_partition(partition, range);
+  for (const PartitionSpan& partition : layout.partitions) {
+    svg += svg_partition(partition, range);
+  }
   svg += draw_lanes(layout, range);
-  for (const Burst& burst : step.bursts) svg += svg_burst(burst);
-  for (const Arrow& arrow : layout.arrows) svg += svg_arrow(arrow, range);
-  for (const ViolationMark& mark : step.marks) svg += svg_violation_mark(mark);
+  for (const Burst& burst : step.bursts) {
+    svg += svg_burst(burst);
+  }
+  for (const Arrow& arrow : layout.arrows) {
+    svg += svg_arrow(arrow, range);
+  }
+  for (const ViolationMark& mark : step.marks) {
+    svg += svg_violation_mark(mark);
+  }
   svg += draw_caption(step, index + 1);
-  for (const Label& label : step.labels) svg += svg_label(label);
+  for (const Label& label : step.labels) {
+    svg += svg_label(label);
+  }
   return svg;
 }
 
@@ -133,7 +147,9 @@ std::string describe_run(const Schedule& schedule, const RunRecord& record) {
   std::size_t number = 0;
   for (const StepNarration& step : narrate(schedule, record)) {
     description += escape_xml(fmt::format("Step {}: {} {}", ++number, step.action, step.result));
-    if (!step.violations.empty()) description += " " + escape_xml(step.violations);
+    if (!step.violations.empty()) {
+      description += " " + escape_xml(step.violations);
+    }
     description += "\n";
   }
   return description;
@@ -143,7 +159,9 @@ std::string describe_run(const Schedule& schedule, const RunRecord& record) {
 
 std::string draw_diagram(std::string_view title, const Protocol& protocol, const Schedule& schedule,
                          const RunRecord& record) {
-  if (title.empty()) title = "A simulated run";
+  if (title.empty()) {
+    title = "A simulated run";
+  }
   std::string body;
   int y = 6;
   for (const std::string& line : wrap_text(title, kHeadingFrame)) {

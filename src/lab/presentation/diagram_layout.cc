@@ -55,12 +55,22 @@ class LayoutBuilder {
       step_end = is_epilogue ? Duration::max() : step_end + schedule_.steps[step].wait;
       begin_step(narrations[step].action);
       summarized_ = summarized_events(step);
-      if (step == 0) add_leaders(record_.start);
-      for (; event < record_.events.size() && record_.events[event].step == step; ++event) add_event(event);
+      if (step == 0) {
+        add_leaders(record_.start);
+      }
+      for (; event < record_.events.size() && record_.events[event].step == step; ++event) {
+        add_event(event);
+      }
       finish_arrows(step_end);
-      if (!summarized_.empty() && current_step().bursts.empty()) add_repetition_count();
-      if (record_.stopped_in_step == step) add_row("The simulator stops the run here.");
-      if (is_epilogue) add_final_stores(record_.steps[step]);
+      if (!summarized_.empty() && current_step().bursts.empty()) {
+        add_repetition_count();
+      }
+      if (record_.stopped_in_step == step) {
+        add_row("The simulator stops the run here.");
+      }
+      if (is_epilogue) {
+        add_final_stores(record_.steps[step]);
+      }
       current_step().bottom = placer_.skip_to_bottom(10);
     }
     return std::move(layout_);
@@ -89,7 +99,9 @@ class LayoutBuilder {
     const std::size_t labels_before = current_step().labels.size();
     if (visibility_[index] == Visibility::drawn) {
       finish_arrows(event.time);
-      if (previous_time_ && event.time - *previous_time_ >= kIdleTime) placer_.skip_to_bottom(6);
+      if (previous_time_ && event.time - *previous_time_ >= kIdleTime) {
+        placer_.skip_to_bottom(6);
+      }
       previous_time_ = event.time;
       std::visit([&](const auto& what) { add(event, what); }, event.what);
     } else if (!summarized_.empty() && index == summarized_.front()) {
@@ -97,17 +109,22 @@ class LayoutBuilder {
       add_burst();
     }
     std::optional<Box> cause;
-    if (current_step().labels.size() > labels_before) cause = current_step().labels.back().box;
+    if (current_step().labels.size() > labels_before) {
+      cause = current_step().labels.back().box;
+    }
     for (const Violation& violation : record_.violations) {
-      if (violation.event == index && violation.promise != Promise::replicas_equal)
+      if (violation.event == index && violation.promise != Promise::replicas_equal) {
         add_violation(violation, cause);
+      }
     }
   }
 
   void add(const Event& event, const Transmission& message) {
     const std::size_t from = lane_of(message.from);
     const std::size_t to = lane_of(message.to);
-    if (from == to) return;
+    if (from == to) {
+      return;
+    }
     const Point start{lane_x(from), place_arrow_start(event, message)};
     previous_send_ = &event;
     in_flight_.emplace(message.arrives_at, ArrowInFlight{layout_.arrows.size(), from, to});
@@ -123,7 +140,9 @@ class LayoutBuilder {
   // The arrows of a broadcast share one starting point and one label. Replies have no label.
   int place_arrow_start(const Event& event, const Transmission& message) {
     const std::size_t from = lane_of(message.from);
-    if (is_drawn_as_reply(message)) return placer_.place_arrow_end(from, 0);
+    if (is_drawn_as_reply(message)) {
+      return placer_.place_arrow_end(from, 0);
+    }
     if (previous_send_ != nullptr && previous_send_->time == event.time) {
       const auto& previous = std::get<Transmission>(previous_send_->what);
       if (!previous.is_reply && previous.from == message.from && previous.type == message.type) {
@@ -149,16 +168,22 @@ class LayoutBuilder {
 
   [[nodiscard]] int x_of_loss(std::size_t from, std::size_t to) const {
     const int backwards = to > from ? -1 : 1;
-    if (sides_[from] == sides_[to]) return lane_x(to) + backwards * 10;
+    if (sides_[from] == sides_[to]) {
+      return lane_x(to) + backwards * 10;
+    }
     std::size_t lane = to;
     const auto towards_sender = [&] { return to > from ? lane - 1 : lane + 1; };
-    while (sides_[towards_sender()] == sides_[to]) lane = towards_sender();
+    while (sides_[towards_sender()] == sides_[to]) {
+      lane = towards_sender();
+    }
     return lane_x(lane) + backwards * kLaneWidth / 2;
   }
 
   void add(const Event& /*event*/, const StoreChange& change) {
     const std::size_t lane = lane_of(change.server);
-    if (!change.added.empty()) add_label(lane, LabelKind::stored, "stores " + quotes_phrase(change.added));
+    if (!change.added.empty()) {
+      add_label(lane, LabelKind::stored, "stores " + quotes_phrase(change.added));
+    }
     if (!change.removed.empty()) {
       add_label(lane, LabelKind::discarded, "discards " + quotes_phrase(change.removed));
     }
@@ -195,7 +220,9 @@ class LayoutBuilder {
       const std::size_t lane = lane_of(restart->server);
       const int y = add_label(lane, LabelKind::fault, "restarts").bottom;
       for (Downtime& downtime : layout_.downtimes) {
-        if (downtime.lane == lane) downtime.bottom = std::min(downtime.bottom, y);
+        if (downtime.lane == lane) {
+          downtime.bottom = std::min(downtime.bottom, y);
+        }
       }
     } else {
       change_partition(std::holds_alternative<CutStep>(fault.action) ? sides_of(record_.steps[event.step])
@@ -204,11 +231,17 @@ class LayoutBuilder {
   }
 
   void change_partition(const LaneSides& sides) {
-    if (sides == sides_) return;
+    if (sides == sides_) {
+      return;
+    }
     const int y = current_step().labels.empty() ? current_step().caption_bottom : placer_.skip_to_bottom(2);
-    if (count_sides(sides_) > 1) layout_.partitions.back().bottom = y;
+    if (count_sides(sides_) > 1) {
+      layout_.partitions.back().bottom = y;
+    }
     sides_ = sides;
-    if (count_sides(sides_) > 1) layout_.partitions.push_back({sides_, y, kLastsToTheEnd});
+    if (count_sides(sides_) > 1) {
+      layout_.partitions.push_back({sides_, y, kLastsToTheEnd});
+    }
     // If the lanes on one side of the partition are not adjacent, their arrows cross the other side's lanes.
     // Colors alone would then be confusing, so each lane gets a label that names its side.
     if (!std::ranges::is_sorted(sides_)) {
@@ -229,7 +262,9 @@ class LayoutBuilder {
 
   void add_leaders(const StepOutcome& outcome) {
     for (const ServerState& server : outcome.servers) {
-      if (server.believes_it_leads) add_label(lane_of(server.id), LabelKind::note, "is the leader");
+      if (server.believes_it_leads) {
+        add_label(lane_of(server.id), LabelKind::note, "is the leader");
+      }
     }
     placer_.skip_to_bottom(0);
   }
@@ -247,7 +282,9 @@ class LayoutBuilder {
   [[nodiscard]] std::vector<std::size_t> summarized_events(std::size_t step) const {
     std::vector<std::size_t> events;
     for (std::size_t i = 0; i < record_.events.size(); ++i) {
-      if (record_.events[i].step == step && visibility_[i] == Visibility::summarized) events.push_back(i);
+      if (record_.events[i].step == step && visibility_[i] == Visibility::summarized) {
+        events.push_back(i);
+      }
     }
     return events;
   }
@@ -259,9 +296,13 @@ class LayoutBuilder {
     std::vector<const Transmission*> messages;
     for (const std::size_t event : summarized_) {
       const auto& message = std::get<Transmission>(record_.events[event].what);
-      if (!message.is_lost) messages.push_back(&message);
+      if (!message.is_lost) {
+        messages.push_back(&message);
+      }
     }
-    if (messages.size() < kMinBurstMessages) return;
+    if (messages.size() < kMinBurstMessages) {
+      return;
+    }
     const std::size_t line_count = std::min(messages.size(), kMaxBurstLines);
     placer_.skip_to_bottom(4);
     Burst burst{.box = placer_.place_row(kBurstLineHeight + static_cast<int>(line_count))};
@@ -283,7 +324,9 @@ class LayoutBuilder {
     Box box = placer_.place_row(static_cast<int>(lines.size()) * kLineHeight + 16);
     box.left += 8;
     box.right -= 8;
-    if (cause) current_step().marks.push_back({*cause, {(cause->left + cause->right) / 2, box.top}});
+    if (cause) {
+      current_step().marks.push_back({*cause, {(cause->left + cause->right) / 2, box.top}});
+    }
     current_step().labels.push_back({LabelKind::violation, box, std::move(lines)});
     placer_.skip_to_bottom(6);
     previous_send_ = nullptr;
@@ -301,9 +344,15 @@ class LayoutBuilder {
     };
     const std::size_t size = server.messages.size();
     const std::size_t counted = size > kMaxFinalStoreLabels ? size - kMaxFinalStoreLabels + 1 : 0;
-    if (size == 0) stack(LabelKind::note, "nothing");
-    if (counted > 0) stack(LabelKind::note, fmt::format("{} earlier", counted));
-    for (std::size_t i = counted; i < size; ++i) stack(LabelKind::stored, server.messages[i].text);
+    if (size == 0) {
+      stack(LabelKind::note, "nothing");
+    }
+    if (counted > 0) {
+      stack(LabelKind::note, fmt::format("{} earlier", counted));
+    }
+    for (std::size_t i = counted; i < size; ++i) {
+      stack(LabelKind::stored, server.messages[i].text);
+    }
     return y;
   }
 
@@ -311,13 +360,17 @@ class LayoutBuilder {
     add_row("What each server stores at the end");
     const int top = placer_.skip_to_bottom(0);
     int bottom = top;
-    for (const ServerState& server : outcome.servers) bottom = std::max(bottom, add_final_store(server, top));
+    for (const ServerState& server : outcome.servers) {
+      bottom = std::max(bottom, add_final_store(server, top));
+    }
     placer_.skip_to_bottom(bottom - top);
     // No single event makes the replicas differ, so the label for that violation goes below the servers'
     // final data.
     const auto difference =
         std::ranges::find(record_.violations, Promise::replicas_equal, &Violation::promise);
-    if (difference != record_.violations.end()) add_violation(*difference, std::nullopt);
+    if (difference != record_.violations.end()) {
+      add_violation(*difference, std::nullopt);
+    }
   }
 
   const Schedule& schedule_;

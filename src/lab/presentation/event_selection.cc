@@ -27,7 +27,9 @@ void omit_final_reads(const RunRecord& record, std::vector<Visibility>& visibili
   const Completion* previous = nullptr;
   for (std::size_t index = 0; index < record.events.size(); ++index) {
     const Event& event = record.events[index];
-    if (event.step + 1 < record.steps.size()) continue;
+    if (event.step + 1 < record.steps.size()) {
+      continue;
+    }
     bool is_omitted = have_begun && std::holds_alternative<Transmission>(event.what);
     if (const auto* invocation = std::get_if<Invocation>(&event.what); invocation && !invocation->sent_text) {
       have_begun = is_omitted = true;
@@ -36,7 +38,9 @@ void omit_final_reads(const RunRecord& record, std::vector<Visibility>& visibili
                    previous->succeeded == read->succeeded && previous->listed == read->listed;
       previous = read;
     }
-    if (is_omitted) visibility[index] = Visibility::omitted;
+    if (is_omitted) {
+      visibility[index] = Visibility::omitted;
+    }
   }
 }
 
@@ -52,8 +56,12 @@ std::vector<Visibility> select_events(const RunRecord& record) {
     if (const auto* note = std::get_if<Note>(&event.what)) {
       notes[{event.step, lane_of(note->node), without_term(note->phrase)}].push_back(index);
     } else if (const auto* message = std::get_if<Transmission>(&event.what)) {
-      if (message->is_periodic) visibility[index] = Visibility::omitted;
-      if (visibility[index] == Visibility::omitted) continue;
+      if (message->is_periodic) {
+        visibility[index] = Visibility::omitted;
+      }
+      if (visibility[index] == Visibility::omitted) {
+        continue;
+      }
       messages[{event.step, lane_of(message->from), lane_of(message->to), message->type, message->is_reply,
                 message->is_lost}]
           .push_back(index);
@@ -64,12 +72,16 @@ std::vector<Visibility> select_events(const RunRecord& record) {
   // because it is usually the attempt that succeeds. In a group of lost messages no attempt succeeded, so
   // only the first stays visible.
   for (const auto& [key, events] : notes) {
-    for (std::size_t i = 1; i + 1 < events.size(); ++i) visibility[events[i]] = Visibility::omitted;
+    for (std::size_t i = 1; i + 1 < events.size(); ++i) {
+      visibility[events[i]] = Visibility::omitted;
+    }
   }
   for (const auto& [key, events] : messages) {
     const bool is_lost = std::get<Transmission>(record.events[events.front()].what).is_lost;
     const std::size_t end = is_lost ? events.size() : events.size() - 1;
-    for (std::size_t i = 1; i < end; ++i) visibility[events[i]] = Visibility::summarized;
+    for (std::size_t i = 1; i < end; ++i) {
+      visibility[events[i]] = Visibility::summarized;
+    }
   }
   return visibility;
 }

@@ -33,7 +33,9 @@ Label LabelPlacer::place_on_lane(std::size_t lane, LabelKind kind, std::vector<s
 
 Label LabelPlacer::place_message_type(std::size_t from, std::size_t to, const std::string& type) {
   std::vector<std::string> lines = wrap_text(type, {kMessageTypeFontSize, 2 * kLaneWidth, 1});
-  if (lines.empty()) lines.emplace_back();
+  if (lines.empty()) {
+    lines.emplace_back();
+  }
   const int width = estimate_text_width(lines.front(), kMessageTypeFontSize);
   const int wanted_left = to > from ? lane_x(from) + kLabelGap : lane_x(from) - kLabelGap - width;
   const int left = std::clamp(wanted_left, 0, kDiagramWidth - width);

@@ -5,13 +5,19 @@
 namespace parley::lab {
 
 std::size_t lane_of(const Node& node) {
-  if (const auto* server = std::get_if<ServerId>(&node)) return server->value();
+  if (const auto* server = std::get_if<ServerId>(&node)) {
+    return server->value();
+  }
   return std::get<User>(node) == User::alice ? 0 : kLaneCount - 1;
 }
 
 Node node_in_lane(std::size_t lane) {
-  if (lane == 0) return User::alice;
-  if (lane == kLaneCount - 1) return User::bob;
+  if (lane == 0) {
+    return User::alice;
+  }
+  if (lane == kLaneCount - 1) {
+    return User::bob;
+  }
   return ServerId(static_cast<std::uint32_t>(lane));
 }
 
@@ -28,7 +34,9 @@ LaneSides sides_of(const StepOutcome& outcome) {
   std::size_t next_side = 0;
   for (std::size_t lane = 0; lane < kLaneCount; ++lane) {
     std::size_t reachable = 0;
-    while (reachable < lane && is_cut[lane][reachable]) ++reachable;
+    while (reachable < lane && is_cut[lane][reachable]) {
+      ++reachable;
+    }
     sides[lane] = reachable < lane ? sides[reachable] : next_side++;
   }
   return sides;

@@ -24,15 +24,18 @@ using Sentences = std::vector<std::string>;
 // Capitalizes the sentence. Drops the final full stop if it follows a quotation that has its own closing
 // punctuation, as in “Hello!”.
 std::string polished_sentence(std::string sentence) {
-  if (sentence.ends_with("?”.") || sentence.ends_with("!”.") || sentence.ends_with(".”."))
+  if (sentence.ends_with("?”.") || sentence.ends_with("!”.") || sentence.ends_with(".”.")) {
     sentence.pop_back();
+  }
   return capitalized_phrase(std::move(sentence));
 }
 
 std::string join_sentences(const Sentences& sentences) {
   std::string text;
   for (const std::string& sentence : sentences) {
-    if (!text.empty()) text += ' ';
+    if (!text.empty()) {
+      text += ' ';
+    }
     text += polished_sentence(sentence);
   }
   return text;
@@ -47,7 +50,9 @@ template <class Predicate>
 std::vector<std::size_t> server_lanes(const StepOutcome& outcome, Predicate matches) {
   std::vector<std::size_t> lanes;
   for (const ServerState& server : outcome.servers) {
-    if (matches(server)) lanes.push_back(lane_of(server.id));
+    if (matches(server)) {
+      lanes.push_back(lane_of(server.id));
+    }
   }
   return lanes;
 }
@@ -80,7 +85,9 @@ struct ActionSentence {
   }
   std::string operator()(const CutStep& step) const {
     std::set<std::size_t> lanes;
-    for (const Node& node : step.side) lanes.insert(lane_of(node));
+    for (const Node& node : step.side) {
+      lanes.insert(lane_of(node));
+    }
     return fmt::format("A partition cuts off {}.", nodes_phrase({lanes.begin(), lanes.end()}));
   }
   std::string operator()(const HealStep& /*step*/) const { return "The network heals."; }
@@ -90,15 +97,23 @@ struct ActionSentence {
 std::string describe_conditions(const Action& action, const StepOutcome& after) {
   if (std::holds_alternative<CrashStep>(action) || std::holds_alternative<RestartStep>(action)) {
     const auto running = server_lanes(after, [](const ServerState& server) { return server.is_running; });
-    if (running.empty()) return "No server is running.";
-    if (running.size() == kSimulatedServers) return "All servers are running.";
+    if (running.empty()) {
+      return "No server is running.";
+    }
+    if (running.size() == kSimulatedServers) {
+      return "All servers are running.";
+    }
     return running.size() == 1 ? fmt::format("Only {} is running.", nodes_phrase(running))
                                : fmt::format("{} are running.", nodes_phrase(running));
   }
   const LaneSides sides = sides_of(after);
-  if (count_sides(sides) == 1) return "No link is cut.";
+  if (count_sides(sides) == 1) {
+    return "No link is cut.";
+  }
   std::vector<std::vector<std::size_t>> lanes_by_side(count_sides(sides));
-  for (std::size_t lane = 0; lane < kLaneCount; ++lane) lanes_by_side[sides[lane]].push_back(lane);
+  for (std::size_t lane = 0; lane < kLaneCount; ++lane) {
+    lanes_by_side[sides[lane]].push_back(lane);
+  }
   std::string sentence = fmt::format("The network has {} sides: ", lanes_by_side.size());
   for (const auto& lanes : lanes_by_side) {
     sentence += nodes_phrase(lanes) + (&lanes == &lanes_by_side.back() ? "." : "; ");
@@ -113,8 +128,12 @@ std::string describe_reach(User user, const StepOutcome& outcome) {
   const auto reachable = server_lanes(outcome, [&](const ServerState& server) {
     return server.is_running && sides[lane_of(server.id)] == sides[lane_of(user)];
   });
-  if (reachable.size() >= kMajority) return "";
-  if (reachable.empty()) return fmt::format("{} can reach no server.", node_phrase(user));
+  if (reachable.size() >= kMajority) {
+    return "";
+  }
+  if (reachable.empty()) {
+    return fmt::format("{} can reach no server.", node_phrase(user));
+  }
   return fmt::format("{} can reach only {}, which is not a majority.", node_phrase(user),
                      nodes_phrase(reachable));
 }
@@ -125,7 +144,9 @@ std::string describe_completion(const Completion& completion) {
     return fmt::format("{} gets {} acknowledgement for {}.", user, completion.succeeded ? "an" : "no",
                        quote_phrase(*completion.sent_text));
   }
-  if (!completion.succeeded) return fmt::format("{} gets no answer to the read.", user);
+  if (!completion.succeeded) {
+    return fmt::format("{} gets no answer to the read.", user);
+  }
   return fmt::format("{} sees {}.", user,
                      completion.listed.empty() ? "no messages" : quotes_phrase(completion.listed));
 }
@@ -141,10 +162,14 @@ Sentences describe_effects(std::span<const Event> events) {
   };
   std::map<std::pair<std::string_view, std::vector<std::string>>, SharedSentence> changes;
   const auto add_change = [&](ServerId server, std::string_view verb, const std::vector<std::string>& texts) {
-    if (texts.empty()) return;
+    if (texts.empty()) {
+      return;
+    }
     const auto [entry, is_new] =
         changes.try_emplace({verb, texts}, SharedSentence{.index = sentences.size()});
-    if (is_new) sentences.emplace_back();
+    if (is_new) {
+      sentences.emplace_back();
+    }
     auto& [index, lanes] = entry->second;
     lanes.insert(lane_of(server));
     sentences[index] =
@@ -164,9 +189,15 @@ Sentences describe_effects(std::span<const Event> events) {
 // Returns a sentence that names the leaders after a step, or an empty string if they are unchanged.
 std::string describe_leaders(const StepOutcome& before, const StepOutcome& after) {
   const std::vector<std::size_t> leaders = leader_lanes(after);
-  if (leaders == leader_lanes(before)) return "";
-  if (leaders.empty()) return "No server is the leader now.";
-  if (leaders.size() == 1) return fmt::format("{} is now the leader.", nodes_phrase(leaders));
+  if (leaders == leader_lanes(before)) {
+    return "";
+  }
+  if (leaders.empty()) {
+    return "No server is the leader now.";
+  }
+  if (leaders.size() == 1) {
+    return fmt::format("{} is now the leader.", nodes_phrase(leaders));
+  }
   return fmt::format("{} each act as the leader.", nodes_phrase(leaders));
 }
 
@@ -177,12 +208,20 @@ std::string describe_traffic(std::span<const Event> events) {
   std::map<std::string_view, std::size_t> requests_by_type;
   for (const Event& event : events) {
     const auto* message = std::get_if<Transmission>(&event.what);
-    if (message == nullptr || message->is_periodic) continue;
-    if (std::holds_alternative<User>(message->from) || std::holds_alternative<User>(message->to)) continue;
+    if (message == nullptr || message->is_periodic) {
+      continue;
+    }
+    if (std::holds_alternative<User>(message->from) || std::holds_alternative<User>(message->to)) {
+      continue;
+    }
     ++total;
-    if (!message->is_reply) ++requests_by_type[message->type];
+    if (!message->is_reply) {
+      ++requests_by_type[message->type];
+    }
   }
-  if (total < kRemarkableMessageCount || requests_by_type.empty()) return "";
+  if (total < kRemarkableMessageCount || requests_by_type.empty()) {
+    return "";
+  }
   const auto commonest =
       std::ranges::max_element(requests_by_type, {}, [](const auto& type) { return type.second; });
   return fmt::format("The servers exchange {}, among them {}.", count_phrase(total, "network message"),
@@ -197,7 +236,9 @@ class Narrator {
   // continues with the events that follow those of the previous call.
   StepNarration narrate_step(std::size_t step) {
     const std::size_t first = next_event_;
-    while (next_event_ < record_.events.size() && record_.events[next_event_].step == step) ++next_event_;
+    while (next_event_ < record_.events.size() && record_.events[next_event_].step == step) {
+      ++next_event_;
+    }
     const auto events = std::span(record_.events).subspan(first, next_event_ - first);
     return {describe_action(step), describe_result(step, events), describe_violations(step)};
   }
@@ -208,7 +249,9 @@ class Narrator {
   }
 
   [[nodiscard]] std::string describe_action(std::size_t step) const {
-    if (step == schedule_.steps.size()) return "Final check: all faults end, and Bob reads.";
+    if (step == schedule_.steps.size()) {
+      return "Final check: all faults end, and Bob reads.";
+    }
     return polished_sentence(std::visit(ActionSentence{state_before(step)}, schedule_.steps[step].action));
   }
 
@@ -218,9 +261,12 @@ class Narrator {
     }
     const StepOutcome& after = record_.steps[step];
     Sentences sentences;
-    if (step < schedule_.steps.size())
+    if (step < schedule_.steps.size()) {
       sentences.push_back(describe_setting(schedule_.steps[step].action, after));
-    if (record_.stopped_in_step != step) sentences.push_back(describe_leaders(state_before(step), after));
+    }
+    if (record_.stopped_in_step != step) {
+      sentences.push_back(describe_leaders(state_before(step), after));
+    }
     std::ranges::move(describe_effects(events), std::back_inserter(sentences));
     std::ranges::move(describe_waiting_users(events), std::back_inserter(sentences));
     sentences.push_back(describe_traffic(events));
@@ -235,17 +281,23 @@ class Narrator {
   }
 
   static std::string describe_setting(const Action& action, const StepOutcome& after) {
-    if (const auto* send = std::get_if<SendStep>(&action)) return describe_reach(send->user, after);
-    if (const auto* read = std::get_if<ReadStep>(&action)) return describe_reach(read->user, after);
+    if (const auto* send = std::get_if<SendStep>(&action)) {
+      return describe_reach(send->user, after);
+    }
+    if (const auto* read = std::get_if<ReadStep>(&action)) {
+      return describe_reach(read->user, after);
+    }
     return describe_conditions(action, after);
   }
 
   Sentences describe_waiting_users(std::span<const Event> events) {
     for (const Event& event : events) {
-      if (const auto* invocation = std::get_if<Invocation>(&event.what))
+      if (const auto* invocation = std::get_if<Invocation>(&event.what)) {
         waiting_users_.insert(invocation->user);
-      if (const auto* completion = std::get_if<Completion>(&event.what))
+      }
+      if (const auto* completion = std::get_if<Completion>(&event.what)) {
         waiting_users_.erase(completion->user);
+      }
     }
     Sentences sentences;
     for (const User user : waiting_users_) {
@@ -257,7 +309,9 @@ class Narrator {
   [[nodiscard]] std::string describe_violations(std::size_t step) const {
     Sentences sentences;
     for (const Violation& violation : record_.violations) {
-      if (record_.events[violation.event].step != step) continue;
+      if (record_.events[violation.event].step != step) {
+        continue;
+      }
       sentences.push_back(fmt::format("{}. {}", violation_headline(violation.promise),
                                       printable_text(violation.explanation)));
     }
@@ -275,7 +329,9 @@ class Narrator {
 std::vector<StepNarration> narrate(const Schedule& schedule, const RunRecord& record) {
   Narrator narrator(schedule, record);
   std::vector<StepNarration> steps;
-  for (std::size_t step = 0; step < record.steps.size(); ++step) steps.push_back(narrator.narrate_step(step));
+  for (std::size_t step = 0; step < record.steps.size(); ++step) {
+    steps.push_back(narrator.narrate_step(step));
+  }
   return steps;
 }
 

@@ -15,7 +15,9 @@ constexpr std::size_t kMaxQuotedTexts = 4;
 }  // namespace
 
 std::string node_phrase(const Node& node) {
-  if (const auto* server = std::get_if<ServerId>(&node)) return fmt::format("server {}", server->value());
+  if (const auto* server = std::get_if<ServerId>(&node)) {
+    return fmt::format("server {}", server->value());
+  }
   return std::get<User>(node) == User::alice ? "Alice" : "Bob";
 }
 
@@ -39,7 +41,9 @@ std::string nodes_phrase(const std::vector<std::size_t>& lanes) {
 std::string list_phrase(const std::vector<std::string>& items) {
   std::string list;
   for (std::size_t i = 0; i < items.size(); ++i) {
-    if (i > 0) list += i + 1 == items.size() ? " and " : ", ";
+    if (i > 0) {
+      list += i + 1 == items.size() ? " and " : ", ";
+    }
     list += items[i];
   }
   return list;
@@ -52,8 +56,12 @@ std::string quote_phrase(std::string_view text) {
 std::string quotes_phrase(const std::vector<std::string>& texts) {
   const std::size_t counted = texts.size() > kMaxQuotedTexts ? texts.size() - kMaxQuotedTexts + 1 : 0;
   std::vector<std::string> items;
-  if (counted > 0) items.push_back(count_phrase(counted, "earlier message"));
-  for (std::size_t i = counted; i < texts.size(); ++i) items.push_back(quote_phrase(texts[i]));
+  if (counted > 0) {
+    items.push_back(count_phrase(counted, "earlier message"));
+  }
+  for (std::size_t i = counted; i < texts.size(); ++i) {
+    items.push_back(quote_phrase(texts[i]));
+  }
   return list_phrase(items);
 }
 

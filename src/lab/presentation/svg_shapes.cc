@@ -41,7 +41,9 @@ std::string_view class_of(LabelKind kind) {
 // Returns an arrowhead, or a cross if the message is lost.
 std::string arrow_tip(const Arrow& arrow) {
   const auto [x, y] = arrow.to;
-  if (arrow.is_lost) return fmt::format(R"(<path class="cross" d="M{} {}l7 7m0-7l-7 7"/>)", x - 3.5, y - 3.5);
+  if (arrow.is_lost) {
+    return fmt::format(R"(<path class="cross" d="M{} {}l7 7m0-7l-7 7"/>)", x - 3.5, y - 3.5);
+  }
   const int dx = x - arrow.from.x;
   const int dy = y - arrow.from.y;
   // The offsets are rounded to whole tenths, so that every machine prints the same digits.
@@ -108,7 +110,9 @@ std::string svg_violation_mark(const ViolationMark& mark) {
 }
 
 std::string svg_arrow(const Arrow& arrow, VerticalRange range) {
-  if (arrow.to.y <= range.top || arrow.from.y >= range.bottom) return "";
+  if (arrow.to.y <= range.top || arrow.from.y >= range.bottom) {
+    return "";
+  }
   const auto point_at = [&](int y) {
     return Point{
         arrow.from.x + (arrow.to.x - arrow.from.x) * (y - arrow.from.y) / (arrow.to.y - arrow.from.y), y};
@@ -124,16 +128,22 @@ std::string svg_arrow(const Arrow& arrow, VerticalRange range) {
 std::string svg_partition(const PartitionSpan& partition, VerticalRange range) {
   const int top = std::max(partition.top, range.top);
   const int bottom = std::min(partition.bottom, range.bottom);
-  if (top >= bottom) return "";
+  if (top >= bottom) {
+    return "";
+  }
   std::string areas;
   std::string walls;
   int left = 0;
   for (std::size_t lane = 0; lane < kLaneCount; ++lane) {
     const bool is_last = lane + 1 == kLaneCount;
-    if (!is_last && partition.sides[lane + 1] == partition.sides[lane]) continue;
+    if (!is_last && partition.sides[lane + 1] == partition.sides[lane]) {
+      continue;
+    }
     const int right = lane_x(lane) + kLaneWidth / 2;
     areas += svg_rect(fmt::format("side-{}", partition.sides[lane]), {left, top, right, bottom});
-    if (!is_last) walls += svg_line("wall", {right, top}, {right, bottom});
+    if (!is_last) {
+      walls += svg_line("wall", {right, top}, {right, bottom});
+    }
     left = right;
   }
   return areas + walls + "\n";

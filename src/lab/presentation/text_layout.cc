@@ -25,13 +25,25 @@ bool is_unprintable(utf8proc_int32_t code_point) {
 }
 
 int width_percent_of(utf8proc_int32_t code_point) {
-  if (code_point == U'“' || code_point == U'”') return 50;
-  if (code_point == U'…') return 100;
-  if (code_point > 0x7f) return utf8proc_charwidth(code_point) == 2 ? 130 : 80;
+  if (code_point == U'“' || code_point == U'”') {
+    return 50;
+  }
+  if (code_point == U'…') {
+    return 100;
+  }
+  if (code_point > 0x7f) {
+    return utf8proc_charwidth(code_point) == 2 ? 130 : 80;
+  }
   const auto character = static_cast<char>(code_point);
-  if (std::string_view(" .,:;'|ijlI").contains(character)) return 31;
-  if (std::string_view("frt!()-/").contains(character)) return 40;
-  if (std::string_view("mwMW@%").contains(character)) return 96;
+  if (std::string_view(" .,:;'|ijlI").contains(character)) {
+    return 31;
+  }
+  if (std::string_view("frt!()-/").contains(character)) {
+    return 40;
+  }
+  if (std::string_view("mwMW@%").contains(character)) {
+    return 96;
+  }
   return character >= 'a' && character <= 'z' ? 60 : 70;
 }
 
@@ -63,7 +75,9 @@ std::vector<Grapheme> split_graphemes(std::string_view text) {
 
 std::string join_graphemes(std::span<const Grapheme> graphemes) {
   std::string text;
-  for (const Grapheme& grapheme : graphemes) text += grapheme.bytes;
+  for (const Grapheme& grapheme : graphemes) {
+    text += grapheme.bytes;
+  }
   return text;
 }
 
@@ -114,13 +128,17 @@ std::string escape_xml(std::string_view text) {
 
 std::string shorten_text(std::string_view text, std::size_t max_characters) {
   const std::vector<Grapheme> graphemes = split_graphemes(text);
-  if (graphemes.size() <= max_characters) return join_graphemes(graphemes);
+  if (graphemes.size() <= max_characters) {
+    return join_graphemes(graphemes);
+  }
   return join_graphemes(std::span(graphemes).first(max_characters - 1)).append(kEllipsis);
 }
 
 int estimate_text_width(std::string_view text, int font_size_px) {
   int width_percent = 0;
-  for (const Grapheme& grapheme : split_graphemes(text)) width_percent += grapheme.width_percent;
+  for (const Grapheme& grapheme : split_graphemes(text)) {
+    width_percent += grapheme.width_percent;
+  }
   return (width_percent * font_size_px + 99) / 100;
 }
 
@@ -137,12 +155,18 @@ std::vector<std::string> wrap_text(std::string_view text, const TextFrame& frame
     }
     if (count < rest.size()) {
       std::size_t space = count;
-      while (space > 0 && !can_break_at(rest, space)) --space;
-      if (space > 0) count = space;
+      while (space > 0 && !can_break_at(rest, space)) {
+        --space;
+      }
+      if (space > 0) {
+        count = space;
+      }
     }
     lines.push_back(join_graphemes(rest.first(count)));
     rest = rest.subspan(count);
-    while (!rest.empty() && rest.front().bytes == " ") rest = rest.subspan(1);
+    while (!rest.empty() && rest.front().bytes == " ") {
+      rest = rest.subspan(1);
+    }
   }
   return lines;
 }

@@ -93,20 +93,29 @@ void call_all(Environment& environment, const std::vector<ServerId>& servers, co
     Replies<Reply> replies;
 
     void finish() {
-      if (on_replies) std::exchange(on_replies, nullptr)(replies);
+      if (on_replies) {
+        std::exchange(on_replies, nullptr)(replies);
+      }
     }
   };
   const auto gathering = std::make_shared<Gathering>(Gathering{servers.size(), std::move(on_replies), {}});
-  if (servers.empty()) return gathering->finish();
+  if (servers.empty()) {
+    return gathering->finish();
+  }
   const Message message = encode(request);
   for (const ServerId server : servers) {
     environment.call(server, message, [gathering, server](const CallResult& reply) {
-      if (auto decoded = decode_reply<Reply>(reply)) gathering->replies.emplace(server, std::move(*decoded));
-      if (--gathering->open_calls == 0) gathering->finish();
+      if (auto decoded = decode_reply<Reply>(reply)) {
+        gathering->replies.emplace(server, std::move(*decoded));
+      }
+      if (--gathering->open_calls == 0) {
+        gathering->finish();
+      }
     });
   }
-  if (max_wait < environment.call_timeout())
+  if (max_wait < environment.call_timeout()) {
     environment.after(max_wait, [gathering] { gathering->finish(); });
+  }
 }
 
 }  // namespace parley::lab::rpc

@@ -24,7 +24,9 @@ class CommitLog {
   }
 
   Response execute(const Execute& call) {
-    if (!is_write(call.request)) return chat_.execute(call.request);
+    if (!is_write(call.request)) {
+      return chat_.execute(call.request);
+    }
     Response response;
     sql_.in_transaction([&] { response = commit(call, /*even_if_refused=*/false); });
     return response;
@@ -35,11 +37,17 @@ class CommitLog {
   std::size_t apply_missing(const std::vector<Commit>& commits) {
     std::vector<Execute> missing;
     for (const Commit& other : commits) {
-      if (!response_to(other.request)) missing.push_back(typed_json::parse<Execute>(other.request));
+      if (!response_to(other.request)) {
+        missing.push_back(typed_json::parse<Execute>(other.request));
+      }
     }
-    if (missing.empty()) return 0;
+    if (missing.empty()) {
+      return 0;
+    }
     sql_.in_transaction([&] {
-      for (const Execute& call : missing) commit(call, /*even_if_refused=*/true);
+      for (const Execute& call : missing) {
+        commit(call, /*even_if_refused=*/true);
+      }
     });
     return missing.size();
   }
@@ -59,7 +67,9 @@ class CommitLog {
   // write is already in this log, returns the stored response instead of executing the write again.
   Response commit(const Execute& call, bool even_if_refused) {
     const std::string request = typed_json::format(call);
-    if (const auto earlier = response_to(request)) return parse_response(*earlier).value();
+    if (const auto earlier = response_to(request)) {
+      return parse_response(*earlier).value();
+    }
     Response response = chat_.execute(call.request, {.id = {call.uuid}, .order = call.timestamp_ms});
     if (!response.refusal || even_if_refused) {
       sql_.run("INSERT INTO commits(request, response) VALUES (?, ?)", request, format_response(response));
@@ -80,14 +90,18 @@ class BullyReplica final : public Replica {
   BullyReplica(const ReplicaContext& context, Ranking ranking)
       : self_(context.self), ranking_(ranking), environment_(context.environment), log_(context.database) {
     for (const ServerId server : context.servers) {
-      if (server == self_) continue;
+      if (server == self_) {
+        continue;
+      }
       others_.push_back(server);
       // This line causes the endless elections (the election storm) under Ranking::latest_commit. A server
       // that receives an Election starts an election of its own. Ids are known in advance, so under
       // Ranking::highest_id an Election goes only to higher ids, and this chain ends at the highest id. The
       // other servers' latest commits are unknown, so under Ranking::latest_commit an Election must go to
       // every server, and the chain never ends.
-      if (server > self_ || ranking == Ranking::latest_commit) rivals_.push_back(server);
+      if (server > self_ || ranking == Ranking::latest_commit) {
+        rivals_.push_back(server);
+      }
     }
   }
 
@@ -107,7 +121,9 @@ class BullyReplica final : public Replica {
   // Wraps a callback, so that it does nothing if an election has started or ended in the meantime.
   auto unless_outdated(auto callback) {
     return [this, callback, phase = phase_](const auto&... arguments) {
-      if (phase == phase_) callback(arguments...);
+      if (phase == phase_) {
+        callback(arguments...);
+      }
     };
   }
 
@@ -124,33 +140,51 @@ class BullyReplica final : public Replica {
 
   void serve(const Coordinator& call, const Responder& respond) {
     const ServerId sender = call.leader.server;
-    if (std::ranges::count(others_, sender) == 0) throw MalformedInput("The leader is not a known server.");
+    if (std::ranges::count(others_, sender) == 0) {
+      throw MalformedInput("The leader is not a known server.");
+    }
     const bool outranks_sender = rank() > call.leader;
     catch_up(sender, call.history);
     respond(rpc::encode(rpc::Ack{}));
-    if (outranks_sender) return request_election();
-    if (leader_ != sender) environment_.note(fmt::format("follows server {}", sender.value()));
+    if (outranks_sender) {
+      return request_election();
+    }
+    if (leader_ != sender) {
+      environment_.note(fmt::format("follows server {}", sender.value()));
+    }
     end_election(sender);
   }
 
   // A server that has just started probably lacks recent writes, and receives them during its first election.
   // The server therefore queues all requests until that election has ended.
   void serve(const Execute& call, const Responder& respond) {
-    if (has_caught_up_) return respond(rpc::encode(rpc::Result{log_.execute(call)}));
+    if (has_caught_up_) {
+      return respond(rpc::encode(rpc::Result{log_.execute(call)}));
+    }
     waiting_requests_.emplace_back(call, respond);
   }
 
   void tick() {
     environment_.after(kHeartbeatInterval, [this] { tick(); });
-    if (is_electing_) return;
-    if (needs_another_election_) return start_election();
-    if (leader_ != self_) return check_leader(*leader_);
-    for (const ServerId rival : rivals_) check_rival(rival);
+    if (is_electing_) {
+      return;
+    }
+    if (needs_another_election_) {
+      return start_election();
+    }
+    if (leader_ != self_) {
+      return check_leader(*leader_);
+    }
+    for (const ServerId rival : rivals_) {
+      check_rival(rival);
+    }
   }
 
   void check_leader(ServerId leader) {
     const auto on_reply = [this, leader](const std::optional<Alive>& alive) {
-      if (alive && alive->leader == leader) return;
+      if (alive && alive->leader == leader) {
+        return;
+      }
       environment_.note(fmt::format("loses its leader, server {}", leader.value()));
       leader_.reset();
       start_election();
@@ -163,7 +197,9 @@ class BullyReplica final : public Replica {
   // keep their leaders forever.
   void check_rival(ServerId rival) {
     const auto on_reply = [this, rival](const std::optional<Alive>& alive) {
-      if (!alive || alive->leader == self_) return;
+      if (!alive || alive->leader == self_) {
+        return;
+      }
       environment_.note(fmt::format("reaches server {} again", rival.value()));
       start_election();
     };
@@ -224,12 +260,16 @@ class BullyReplica final : public Replica {
     is_electing_ = false;
     leader_ = winner;
     has_caught_up_ = true;
-    for (const auto& [call, respond] : std::exchange(waiting_requests_, {})) serve(call, respond);
+    for (const auto& [call, respond] : std::exchange(waiting_requests_, {})) {
+      serve(call, respond);
+    }
   }
 
   void catch_up(ServerId source, const std::vector<Commit>& commits) {
     const std::size_t count = log_.apply_missing(commits);
-    if (count == 0) return;
+    if (count == 0) {
+      return;
+    }
     environment_.note(fmt::format("catches up on {} commit{} from server {}", count, count == 1 ? "" : "s",
                                   source.value()));
   }
@@ -271,9 +311,13 @@ class BullyClient final : public Client {
 
  private:
   void call_server(std::size_t index, const std::optional<Response>& last_response) {
-    if (index == servers_.size()) return std::exchange(on_response_, nullptr)(last_response);
+    if (index == servers_.size()) {
+      return std::exchange(on_response_, nullptr)(last_response);
+    }
     rpc::call<rpc::Result>(environment_, servers_[index], call_, [=, this](const auto& result) {
-      if (!result) environment_.note(fmt::format("skips server {}", servers_[index].value()));
+      if (!result) {
+        environment_.note(fmt::format("skips server {}", servers_[index].value()));
+      }
       const bool has_succeeded = last_response && !last_response->refusal;
       const bool replaces_response = result && (!result->response.refusal || !has_succeeded);
       call_server(index + 1, replaces_response ? result->response : last_response);

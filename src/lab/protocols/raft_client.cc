@@ -59,7 +59,9 @@ class RaftClient final : public Client {
       return call_target(/*follows_hint=*/true);
     }
     last_guess_ = (last_guess_ + 1) % servers_.size();
-    if (last_guess_ == target_) last_guess_ = (last_guess_ + 1) % servers_.size();
+    if (last_guess_ == target_) {
+      last_guess_ = (last_guess_ + 1) % servers_.size();
+    }
     target_ = last_guess_;
     environment_.after(kRetryPause, [this] { call_target(/*follows_hint=*/false); });
   }

@@ -45,23 +45,31 @@ void check_append(const raft::AppendRequest& request, const raft::Core& core) {
                           contradicts_committed_entry(core, request.prev_index, request.prev_term);
   for (const raft::Entry& entry : request.entries) {
     is_contradictory |= contradicts_committed_entry(core, entry.index, entry.term);
-    if (entry.kind == raft::EntryKind::command) std::ignore = typed_json::parse<Execute>(entry.data.view());
+    if (entry.kind == raft::EntryKind::command) {
+      std::ignore = typed_json::parse<Execute>(entry.data.view());
+    }
   }
-  if (is_contradictory) throw MalformedInput("The message contradicts an entry that is committed.");
+  if (is_contradictory) {
+    throw MalformedInput("The message contradicts an entry that is committed.");
+  }
 }
 
 void check_peer_message(const raft::Message& message, const raft::Core& core) {
   if (message.from == message.to || !raft::is_member(core.configuration(), message.from)) {
     throw MalformedInput("The sender is not another member of this cluster.");
   }
-  if (message.term < core.term()) return;  // The core ignores the content of an outdated leader's message.
+  if (message.term < core.term()) {
+    return;  // The core ignores the content of an outdated leader's message.
+  }
   const auto* append = std::get_if<raft::AppendRequest>(&message.body);
   const bool is_from_leader =
       append != nullptr || std::holds_alternative<raft::HeartbeatRequest>(message.body);
   if (is_from_leader && message.term == core.term() && core.leader() && core.leader() != message.from) {
     throw MalformedInput("The sender claims to lead a term that has another leader.");
   }
-  if (append != nullptr) check_append(*append, core);
+  if (append != nullptr) {
+    check_append(*append, core);
+  }
 }
 
 }  // namespace
@@ -84,7 +92,9 @@ Message encode_peer_message(const raft::Message& message) {
 
 raft::Message decode_peer_message(const Message& message, const raft::Core& receiver) {
   PeerBody body;
-  if (!typed_json::select_alternative(body, message.type)) rpc::reject_message_type();
+  if (!typed_json::select_alternative(body, message.type)) {
+    rpc::reject_message_type();
+  }
   raft::Message decoded{.to = receiver.config().self};
   typed_json::parse_document(message.json, [&](typed_json::Value json) {
     ServerId from;

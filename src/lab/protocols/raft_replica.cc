@@ -50,7 +50,9 @@ class RaftReplica final : public Replica {
   void start() override {
     if (core_.last_index().is_none()) {
       raft::BootstrapRecord record;
-      for (const ServerId server : servers_) record.configuration.voters.push_back(member_of(server));
+      for (const ServerId server : servers_) {
+        record.configuration.voters.push_back(member_of(server));
+      }
       core_.found(record);
     }
     process_output(/*is_periodic=*/false);
@@ -85,9 +87,12 @@ class RaftReplica final : public Replica {
   }
 
   void serve(const Execute& call, Responder respond) {
-    if (!is_valid(call.request))
+    if (!is_valid(call.request)) {
       return respond(rpc::encode(rpc::Result{{.refusal = Refusal::invalid_argument}}));
-    if (core_.role() != raft::Role::leader) return redirect(respond);
+    }
+    if (core_.role() != raft::Role::leader) {
+      return redirect(respond);
+    }
     if (!is_write(call.request)) {
       reads_.emplace(++last_read_id_, WaitingRead{.request = call.request, .respond = std::move(respond)});
       core_.read(last_read_id_);
@@ -105,14 +110,20 @@ class RaftReplica final : public Replica {
   void process_output(bool is_periodic) {
     try {
       for (raft::Output output = core_.take_output(); !output.empty(); output = core_.take_output()) {
-        if (output.leadership_changed) on_leadership_change();
-        if (output.store) store(*output.store);
+        if (output.leadership_changed) {
+          on_leadership_change();
+        }
+        if (output.store) {
+          store(*output.store);
+        }
         for (const raft::Message& message : output.messages) {
           Message encoded = encode_peer_message(message);
           encoded.is_periodic = is_periodic && is_heartbeat(message);
           environment_.send(server_of(message.to), std::move(encoded));
         }
-        if (!output.committed.empty()) apply(output.committed);
+        if (!output.committed.empty()) {
+          apply(output.committed);
+        }
         answer_reads(output.reads);
       }
     } catch (const SQLite::Exception& error) {
@@ -154,7 +165,9 @@ class RaftReplica final : public Replica {
     }
     std::erase_if(reads_, [this](const auto& entry) {
       const WaitingRead& read = entry.second;
-      if (!read.barrier || *read.barrier > storage_.applied()) return false;
+      if (!read.barrier || *read.barrier > storage_.applied()) {
+        return false;
+      }
       read.respond(rpc::encode(rpc::Result{storage_.read(read.request)}));
       return true;
     });
@@ -163,7 +176,9 @@ class RaftReplica final : public Replica {
   void on_leadership_change() {
     // Ask the clients of all waiting writes to retry, because another leader may commit different entries at
     // the log indexes of those writes.
-    for (const auto& [index, respond] : std::exchange(writes_, {})) redirect(respond);
+    for (const auto& [index, respond] : std::exchange(writes_, {})) {
+      redirect(respond);
+    }
 
     const raft::Term term = core_.term();
     if (const auto led = std::exchange(led_term_, std::nullopt)) {
@@ -172,7 +187,9 @@ class RaftReplica final : public Replica {
     }
     switch (core_.role()) {
       case raft::Role::follower:
-        if (const auto id = leader()) environment_.note(fmt::format("follows server {}", id->value()));
+        if (const auto id = leader()) {
+          environment_.note(fmt::format("follows server {}", id->value()));
+        }
         break;
       case raft::Role::pre_candidate:
         environment_.note("has no leader and asks for pre-votes");

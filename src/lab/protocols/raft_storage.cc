@@ -35,7 +35,9 @@ raft::Entry read_entry(SQLite::Statement& row) {
 
 raft::HardState read_hard_state(SQLite::Statement& row) {
   raft::HardState state{.term = read_id<raft::Term>(row, 0)};
-  if (const auto vote = read_id<ServerId>(row, 1); !vote.is_none()) state.voted_for = member_of(vote);
+  if (const auto vote = read_id<ServerId>(row, 1); !vote.is_none()) {
+    state.voted_for = member_of(vote);
+  }
   return state;
 }
 
@@ -53,11 +55,16 @@ raft::RecoveredLog RaftStorage::recover() {
       .entries = sql_.query("SELECT * FROM raft_log ORDER BY position", read_entry)};
   for (const raft::Entry& entry : log.entries) {
     log.last = entry.index;
-    if (log.terms.empty() || log.terms.back().term != entry.term)
+    if (log.terms.empty() || log.terms.back().term != entry.term) {
       log.terms.push_back({entry.index, entry.term});
+    }
     auto configuration = raft::configuration_of(entry);
-    if (!configuration) throw MalformedInput("The stored Raft log is invalid: " + configuration.error());
-    if (*configuration) log.configurations.push_back({entry.index, std::move(**configuration)});
+    if (!configuration) {
+      throw MalformedInput("The stored Raft log is invalid: " + configuration.error());
+    }
+    if (*configuration) {
+      log.configurations.push_back({entry.index, std::move(**configuration)});
+    }
   }
   return log;
 }
@@ -69,7 +76,9 @@ int RaftStorage::store(const raft::StorageBatch& batch) {
       const ServerId vote = state->voted_for ? server_of(*state->voted_for) : ServerId();
       sql_.run("UPDATE raft_state SET term = ?, voted_for = ?", to_sql(state->term), to_sql(vote));
     }
-    if (batch.entries.empty()) return;
+    if (batch.entries.empty()) {
+      return;
+    }
     discarded = sql_.run("DELETE FROM raft_log WHERE position >= ?", to_sql(batch.entries.front().index));
     for (const raft::Entry& entry : batch.entries) {
       sql_.run("INSERT INTO raft_log VALUES (?, ?, ?, ?)", to_sql(entry.index), to_sql(entry.term),
@@ -83,7 +92,9 @@ std::map<raft::Index, Response> RaftStorage::apply(const std::vector<raft::Entry
   std::map<raft::Index, Response> responses;
   sql_.in_transaction([&] {
     for (const raft::Entry& entry : entries) {
-      if (entry.kind == raft::EntryKind::command) responses.emplace(entry.index, apply_command(entry));
+      if (entry.kind == raft::EntryKind::command) {
+        responses.emplace(entry.index, apply_command(entry));
+      }
     }
     sql_.run("UPDATE raft_state SET applied = ?", to_sql(entries.back().index));
   });
@@ -98,7 +109,9 @@ Response RaftStorage::apply_command(const raft::Entry& entry) {
   const auto command = typed_json::parse<Execute>(entry.data.view());
   const auto earlier = sql_.query_one("SELECT response FROM raft_clients WHERE client = ? AND sequence >= ?",
                                       read_text, command.client, command.sequence);
-  if (earlier) return parse_response(*earlier).value();
+  if (earlier) {
+    return parse_response(*earlier).value();
+  }
   const std::int64_t position = to_sql(entry.index);
   Response response = chat_.execute(command.request, {.id = {std::to_string(position)}, .order = position});
   sql_.run("REPLACE INTO raft_clients VALUES (?, ?, ?)", command.client, command.sequence,

@@ -27,42 +27,59 @@ class ReplicaList {
       : self_(context.self), environment_(context.environment), sql_(context.database) {
     context.database.exec("CREATE TABLE IF NOT EXISTS replicas(id INTEGER PRIMARY KEY, address)");
     for (const ServerId server : context.servers) {
-      if (server != self_) addresses_[server] = "";
+      if (server != self_) {
+        addresses_[server] = "";
+      }
     }
     const auto read_replica = [](SQLite::Statement& row) {
       return std::pair(ServerId(row.getColumn(0).getUInt()), row.getColumn(1).getString());
     };
-    for (const auto& [id, address] : sql_.query("SELECT * FROM replicas", read_replica))
+    for (const auto& [id, address] : sql_.query("SELECT * FROM replicas", read_replica)) {
       addresses_[id] = address;
+    }
   }
 
   void pass_addresses_to_environment() const {
     for (const auto& [id, address] : addresses_) {
-      if (!address.empty()) environment_.learn_address(id, address);
+      if (!address.empty()) {
+        environment_.learn_address(id, address);
+      }
     }
   }
 
   // Adds a replica, or updates its address.
   void add(const ReplicaInfo& replica) {
-    if (replica.id == self_ || replica.id.is_none()) return;
+    if (replica.id == self_ || replica.id.is_none()) {
+      return;
+    }
     const auto known = addresses_.find(replica.id);
     const bool is_new = known == addresses_.end();
-    if (!is_new && (replica.address.empty() || replica.address == known->second)) return;
+    if (!is_new && (replica.address.empty() || replica.address == known->second)) {
+      return;
+    }
     sql_.run("REPLACE INTO replicas VALUES (?, ?)", replica.id.value(), replica.address);
     addresses_[replica.id] = replica.address;
-    if (!replica.address.empty()) environment_.learn_address(replica.id, replica.address);
-    if (is_new) environment_.note(fmt::format("adds server {} to its replica list", replica.id.value()));
+    if (!replica.address.empty()) {
+      environment_.learn_address(replica.id, replica.address);
+    }
+    if (is_new) {
+      environment_.note(fmt::format("adds server {} to its replica list", replica.id.value()));
+    }
   }
 
   [[nodiscard]] std::vector<ServerId> ids() const {
     std::vector<ServerId> ids;
-    for (const auto& [id, address] : addresses_) ids.push_back(id);
+    for (const auto& [id, address] : addresses_) {
+      ids.push_back(id);
+    }
     return ids;
   }
 
   [[nodiscard]] std::vector<ReplicaInfo> entries() const {
     std::vector<ReplicaInfo> entries;
-    for (const auto& [id, address] : addresses_) entries.push_back({.id = id, .address = address});
+    for (const auto& [id, address] : addresses_) {
+      entries.push_back({.id = id, .address = address});
+    }
     return entries;
   }
 
@@ -100,16 +117,24 @@ class WriteToAllReplica final : public Replica {
   void serve(const Heartbeat& call, const Responder& respond) { respond(rpc::encode(call)); }
 
   void serve(const Execute& call, const Responder& respond) {
-    if (!is_live_) return respond(rpc::encode(Starting{max_message_id()}));
-    if (!is_write(call.request)) return respond(rpc::encode(rpc::Result{chat_.execute(call.request)}));
+    if (!is_live_) {
+      return respond(rpc::encode(Starting{max_message_id()}));
+    }
+    if (!is_write(call.request)) {
+      return respond(rpc::encode(rpc::Result{chat_.execute(call.request)}));
+    }
     const Forward write{.request = call.request, .message_id = max_message_id() + 1};
     const rpc::Result result{apply(write.request, write.message_id)};
-    if (result.response.refusal) return respond(rpc::encode(result));
+    if (result.response.refusal) {
+      return respond(rpc::encode(result));
+    }
 
     const std::vector<ServerId> receivers = others_.ids();
     const auto on_acks = [=, this](const rpc::Replies<rpc::Ack>& acks) {
       for (const ServerId server : receivers) {
-        if (acks.contains(server)) continue;
+        if (acks.contains(server)) {
+          continue;
+        }
         environment_.note(fmt::format("fails to forward the write to server {}", server.value()));
       }
       respond(rpc::encode(result));
@@ -134,12 +159,16 @@ class WriteToAllReplica final : public Replica {
     if (call.replica.id == self_.id || call.replica.id.is_none()) {
       throw MalformedInput("A server that joins needs an id of its own, which must not be 0.");
     }
-    if (!is_live_) return respond(rpc::encode(Starting{max_message_id()}));
+    if (!is_live_) {
+      return respond(rpc::encode(Starting{max_message_id()}));
+    }
     others_.add(call.replica);
     std::vector<ServerId> receivers = others_.ids();
     std::erase(receivers, call.replica.id);
     const auto on_replies = [this, respond](const rpc::Replies<ReplicaInfo>& replies) {
-      for (const auto& [server, replica] : replies) others_.add(replica);
+      for (const auto& [server, replica] : replies) {
+        others_.add(replica);
+      }
       Snapshot snapshot{chat_.snapshot(), max_message_id(), others_.entries()};
       snapshot.replicas.push_back(self_);
       respond(rpc::encode(snapshot));
@@ -162,8 +191,9 @@ class WriteToAllReplica final : public Replica {
     const ServerId source = sources.front();
     rpc::call<Reply>(environment_, source, TransferState{self_},
                      [=, this](const std::optional<Reply>& reply) {
-                       if (reply && std::holds_alternative<Snapshot>(*reply))
+                       if (reply && std::holds_alternative<Snapshot>(*reply)) {
                          return load(source, std::get<Snapshot>(*reply));
+                       }
                        if (reply && should_wait_for(source, std::get<Starting>(*reply))) {
                          return environment_.after(kRetryDelay, [=, this] { request_state(sources); });
                        }
@@ -181,7 +211,9 @@ class WriteToAllReplica final : public Replica {
 
   void load(ServerId source, const Snapshot& snapshot) {
     environment_.note(fmt::format("replaces its data with the snapshot of server {}", source.value()));
-    for (const ReplicaInfo& replica : snapshot.replicas) others_.add(replica);
+    for (const ReplicaInfo& replica : snapshot.replicas) {
+      others_.add(replica);
+    }
     sql_.in_transaction([&] {
       chat_.replace_with(snapshot.chat);
       set_max_message_id(snapshot.max_message_id);
@@ -199,7 +231,9 @@ class WriteToAllReplica final : public Replica {
 
   void become_live() {
     is_live_ = true;
-    for (const auto& [call, respond] : std::exchange(waiting_forwards_, {})) serve(call, respond);
+    for (const auto& [call, respond] : std::exchange(waiting_forwards_, {})) {
+      serve(call, respond);
+    }
   }
 
   // Returns true if the snapshot contained a copy of the forwarded message, in which case the caller drops
@@ -211,7 +245,9 @@ class WriteToAllReplica final : public Replica {
       return stored.order >= message_id && stored.message.sender == send.account.user &&
              stored.message.recipient == send.recipient && stored.message.text == send.text;
     });
-    if (match == unmatched_messages_.end()) return false;
+    if (match == unmatched_messages_.end()) {
+      return false;
+    }
     unmatched_messages_.erase(match);
     return true;
   }
@@ -219,13 +255,17 @@ class WriteToAllReplica final : public Replica {
   void apply_forwarded(const Forward& write) {
     std::int64_t id = write.message_id;
     const auto* send = std::get_if<SendMessage>(&write.request);
-    if (send != nullptr && match_with_snapshot(*send, id)) return;
+    if (send != nullptr && match_with_snapshot(*send, id)) {
+      return;
+    }
     if (send != nullptr && chat_.find_message({std::to_string(id)})) {
       id = max_message_id() + 1;
       environment_.note(
           fmt::format("already has a message {}, so numbers this one {}", write.message_id, id));
     }
-    if (apply(write.request, id).refusal) environment_.note("cannot apply a forwarded write");
+    if (apply(write.request, id).refusal) {
+      environment_.note("cannot apply a forwarded write");
+    }
   }
 
   Response apply(const Request& write, std::int64_t message_id) {
@@ -275,7 +315,9 @@ class WriteToAllClient final : public Client {
     candidates_.clear();
     for (const bool skipped : {false, true}) {
       for (const ServerId server : rotation_) {
-        if (is_skipped(server) == skipped) candidates_.push_back(server);
+        if (is_skipped(server) == skipped) {
+          candidates_.push_back(server);
+        }
       }
     }
     call_next_candidate();
@@ -283,7 +325,9 @@ class WriteToAllClient final : public Client {
 
  private:
   void call_next_candidate() {
-    if (candidates_.empty()) return std::exchange(on_response_, nullptr)(std::nullopt);
+    if (candidates_.empty()) {
+      return std::exchange(on_response_, nullptr)(std::nullopt);
+    }
     const ServerId server = candidates_.front();
     candidates_.pop_front();
     std::ranges::rotate(rotation_, std::ranges::find(rotation_, server) + 1);
@@ -294,8 +338,9 @@ class WriteToAllClient final : public Client {
       } else if (const auto* result = std::get_if<rpc::Result>(&*reply)) {
         std::exchange(on_response_, nullptr)(result->response);
       } else {
-        if (environment_.now() - submitted_at_ < 5 * environment_.call_timeout())
+        if (environment_.now() - submitted_at_ < 5 * environment_.call_timeout()) {
           candidates_.push_back(server);
+        }
         environment_.after(kRetryDelay, [this] { call_next_candidate(); });
       }
     });
@@ -305,7 +350,9 @@ class WriteToAllClient final : public Client {
   // have no ids, so another server could not recognize the write and would execute it again.
   void on_failure(ServerId server, CallFailure failure) {
     skip(server);
-    if (failure == CallFailure::not_delivered || !is_write(call_.request)) return call_next_candidate();
+    if (failure == CallFailure::not_delivered || !is_write(call_.request)) {
+      return call_next_candidate();
+    }
     environment_.note("gives up, because a retry could repeat the write");
     std::exchange(on_response_, nullptr)(std::nullopt);
   }
@@ -314,13 +361,17 @@ class WriteToAllClient final : public Client {
     environment_.after(kHeartbeatInterval, [this] { send_heartbeats(); });
     for (const ServerId server : rotation_) {
       rpc::call<Heartbeat>(environment_, server, Heartbeat{}, [this, server](std::optional<Heartbeat> reply) {
-        if (!reply) skip(server);
+        if (!reply) {
+          skip(server);
+        }
       });
     }
   }
 
   void skip(ServerId server) {
-    if (!is_skipped(server)) environment_.note(fmt::format("skips server {} for a while", server.value()));
+    if (!is_skipped(server)) {
+      environment_.note(fmt::format("skips server {} for a while", server.value()));
+    }
     skipped_until_[server] = environment_.now() + kSkipTime;
   }
 

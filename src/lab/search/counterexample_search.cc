@@ -34,7 +34,9 @@ class CounterexampleSearch {
   CounterexampleSearch(const Protocol& protocol, const SearchOptions& options)
       : protocol_(protocol), options_(options) {
     for (const Promise promise : kAllPromises) {
-      if (options.promise.value_or(promise) == promise) wanted_.push_back(promise);
+      if (options.promise.value_or(promise) == promise) {
+        wanted_.push_back(promise);
+      }
     }
   }
 
@@ -42,10 +44,14 @@ class CounterexampleSearch {
     while (enumerated_length_ < options_.enumerated_steps && best_.size() < wanted_.size()) {
       try_all_schedules(++enumerated_length_);
     }
-    for (auto& [promise, schedule] : best_) schedule = minimized(schedule, promise);
+    for (auto& [promise, schedule] : best_) {
+      schedule = minimized(schedule, promise);
+    }
     try_random_schedules();
     std::vector<Counterexample> counterexamples;
-    for (const auto& [promise, schedule] : best_) counterexamples.push_back(describe(promise, schedule));
+    for (const auto& [promise, schedule] : best_) {
+      counterexamples.push_back(describe(promise, schedule));
+    }
     return counterexamples;
   }
 
@@ -54,7 +60,9 @@ class CounterexampleSearch {
     std::vector<Schedule> batch;
     enumerate_schedules(length, options_.seed, [&](Schedule schedule) {
       batch.push_back(std::move(schedule));
-      if (batch.size() == kEnumerationBatch) try_batch(std::exchange(batch, {}));
+      if (batch.size() == kEnumerationBatch) {
+        try_batch(std::exchange(batch, {}));
+      }
     });
     try_batch(batch);
   }
@@ -65,7 +73,9 @@ class CounterexampleSearch {
     judge_in_parallel(protocol_, series, options_.threads,
                       [&](std::uint64_t index, const RunVerdict& verdict) {
                         for (const Promise promise : wanted_) {
-                          if (verdict.breaks(promise)) offer(promise, batch[index]);
+                          if (verdict.breaks(promise)) {
+                            offer(promise, batch[index]);
+                          }
                         }
                       });
   }
@@ -93,7 +103,9 @@ class CounterexampleSearch {
 
   void offer(Promise promise, const Schedule& schedule) {
     Schedule& best = best_.try_emplace(promise, schedule).first->second;
-    if (difficulty_of(schedule) < difficulty_of(best)) best = schedule;
+    if (difficulty_of(schedule) < difficulty_of(best)) {
+      best = schedule;
+    }
   }
 
   [[nodiscard]] Counterexample describe(Promise promise, const Schedule& schedule) const {

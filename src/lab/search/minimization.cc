@@ -20,7 +20,9 @@ Schedule without_step(Schedule schedule, std::size_t index) {
 std::vector<Schedule> simplifications_of(const Schedule& schedule) {
   const std::size_t length = schedule.steps.size();
   std::vector<Schedule> simpler;
-  for (std::size_t index = 0; index < length; ++index) simpler.push_back(without_step(schedule, index));
+  for (std::size_t index = 0; index < length; ++index) {
+    simpler.push_back(without_step(schedule, index));
+  }
   // Some steps can be removed only in pairs, such as a crash and its restart.
   for (std::size_t second = 1; second < length; ++second) {
     for (std::size_t first = 0; first < second; ++first) {
@@ -29,11 +31,15 @@ std::vector<Schedule> simplifications_of(const Schedule& schedule) {
   }
   for (std::size_t index = 0; index < length; ++index) {
     for (const Duration wait : kEnumeratedWaits) {
-      if (wait == schedule.steps[index].wait) break;
+      if (wait == schedule.steps[index].wait) {
+        break;
+      }
       simpler.emplace_back(schedule).steps[index].wait = wait;
     }
   }
-  if (schedule.seed > 1) simpler.emplace_back(schedule).seed = 1;
+  if (schedule.seed > 1) {
+    simpler.emplace_back(schedule).seed = 1;
+  }
   std::ranges::for_each(simpler, assign_message_texts);
   return simpler;
 }
@@ -45,7 +51,9 @@ Schedule minimize(Schedule schedule, const std::function<bool(const Schedule&)>&
   while (true) {
     std::vector<Schedule> simpler = simplifications_of(schedule);
     const auto found = std::ranges::find_if(simpler, std::cref(holds));
-    if (found == simpler.end()) return schedule;
+    if (found == simpler.end()) {
+      return schedule;
+    }
     schedule = std::move(*found);
   }
 }

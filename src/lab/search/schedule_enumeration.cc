@@ -20,7 +20,9 @@ std::vector<Action> all_actions() {
   // Add every possible network cut. A cut splits the five simulated nodes into two sides, and is named by its
   // smaller side, which has one or two nodes.
   static_assert(kSimulatedNodes == 5);
-  for (std::size_t a = 0; a < kSimulatedNodes; ++a) actions.emplace_back(CutStep{.side = {node_at(a)}});
+  for (std::size_t a = 0; a < kSimulatedNodes; ++a) {
+    actions.emplace_back(CutStep{.side = {node_at(a)}});
+  }
   for (std::size_t a = 0; a < kSimulatedNodes; ++a) {
     for (std::size_t b = a + 1; b < kSimulatedNodes; ++b) {
       actions.emplace_back(CutStep{.side = {node_at(a), node_at(b)}});
@@ -42,7 +44,9 @@ class FaultState {
     if (const auto* const restart = std::get_if<RestartStep>(&action)) {
       return std::exchange(is_down_[node_index(restart->server)], false);
     }
-    if (const auto* const cut = std::get_if<CutStep>(&action)) return links_.cut(cut->side);
+    if (const auto* const cut = std::get_if<CutStep>(&action)) {
+      return links_.cut(cut->side);
+    }
     return !std::holds_alternative<HealStep>(action) || links_.heal();
   }
 
@@ -65,7 +69,9 @@ struct Enumeration {
     const bool is_last = prefix.steps.size() + 1 == length;
     for (const Action& action : actions) {
       FaultState next = faults;
-      if (!next.apply(action)) continue;
+      if (!next.apply(action)) {
+        continue;
+      }
       for (const Duration wait : std::span(kEnumeratedWaits).first(is_last ? 1 : kEnumeratedWaits.size())) {
         prefix.steps.push_back({.action = action, .wait = wait});
         extend(next);
@@ -76,7 +82,9 @@ struct Enumeration {
 
   void finish() const {
     const auto is_send = [](const Step& step) { return std::holds_alternative<SendStep>(step.action); };
-    if (std::ranges::none_of(prefix.steps, is_send)) return;
+    if (std::ranges::none_of(prefix.steps, is_send)) {
+      return;
+    }
     Schedule schedule = prefix;
     assign_message_texts(schedule);
     visit(std::move(schedule));

@@ -43,7 +43,9 @@ struct History {
 [[nodiscard]] inline std::vector<std::string> texts_of(const std::vector<ChatMessage>& messages) {
   std::vector<std::string> texts;
   texts.reserve(messages.size());
-  for (const ChatMessage& message : messages) texts.push_back(message.text);
+  for (const ChatMessage& message : messages) {
+    texts.push_back(message.text);
+  }
   return texts;
 }
 

@@ -47,7 +47,9 @@ class SimulatedNetwork::Endpoint final : public Environment {
   void after(Duration delay, std::function<void()> action) override {
     network_.queue_.schedule(now() + delay, network_.queue_.cause(),
                              [this, crashes_before = crashes, action = std::move(action)] {
-                               if (crashes == crashes_before) action();
+                               if (crashes == crashes_before) {
+                                 action();
+                               }
                              });
   }
 
@@ -110,8 +112,9 @@ void SimulatedNetwork::transmit(Packet packet) {
     cause = {.operation = queue_.cause().operation, .hops = queue_.cause().hops + 1};
   }
   if (cause.operation) {
-    if (*cause.operation >= messages_by_operation_.size())
+    if (*cause.operation >= messages_by_operation_.size()) {
       messages_by_operation_.resize(*cause.operation + 1);
+    }
     ++messages_by_operation_[*cause.operation];
   }
   const bool is_cut = links_.is_cut(packet.from, packet.to);
@@ -124,7 +127,9 @@ void SimulatedNetwork::transmit(Packet packet) {
                                               .arrives_at = arrival,
                                               .is_lost = is_cut});
   }
-  if (is_cut) return;
+  if (is_cut) {
+    return;
+  }
   queue_.schedule(arrival, cause, [this, packet = std::move(packet)]() mutable {
     if (links_.is_cut(packet.from, packet.to)) {
       recorder_.mark_lost(packet.event);
@@ -140,17 +145,23 @@ void SimulatedNetwork::deliver_request(Packet& packet) {
   Replica* const replica = endpoint_of(packet.to).replica;
   if (replica == nullptr) {
     recorder_.mark_lost(packet.event);
-    if (packet.call) refuse_connection(packet);
+    if (packet.call) {
+      refuse_connection(packet);
+    }
     return;
   }
   replica->handle(packet.message, [this, server = std::get<ServerId>(packet.to),
                                    call = std::move(packet.call)](Message reply) {
-    if (call) send_reply(server, std::move(reply), call);
+    if (call) {
+      send_reply(server, std::move(reply), call);
+    }
   });
 }
 
 void SimulatedNetwork::deliver_reply(Packet& packet) {
-  if (endpoint_of(packet.to).crashes != packet.call->caller_crashes) recorder_.mark_lost(packet.event);
+  if (endpoint_of(packet.to).crashes != packet.call->caller_crashes) {
+    recorder_.mark_lost(packet.event);
+  }
   finish(*packet.call, std::move(packet.message));
 }
 
@@ -162,7 +173,9 @@ void SimulatedNetwork::refuse_connection(const Packet& request) {
 
 void SimulatedNetwork::finish(Call& call, CallResult reply) {
   const ReplyHandler on_reply = std::exchange(call.on_reply, nullptr);
-  if (on_reply && endpoint_of(call.caller).crashes == call.caller_crashes) on_reply(std::move(reply));
+  if (on_reply && endpoint_of(call.caller).crashes == call.caller_crashes) {
+    on_reply(std::move(reply));
+  }
 }
 
 }  // namespace parley::lab

@@ -25,7 +25,9 @@ std::unique_ptr<SQLite::Database> open_memory_database() {
 
 std::vector<ServerId> simulated_server_ids() {
   std::vector<ServerId> ids;
-  for (std::uint32_t id = 1; id <= kSimulatedServers; ++id) ids.emplace_back(id);
+  for (std::uint32_t id = 1; id <= kSimulatedServers; ++id) {
+    ids.emplace_back(id);
+  }
   return ids;
 }
 
@@ -41,7 +43,9 @@ void SimulatedServer::start() {
                                      .database = *database_});
   network_.connect(id_, *replica_);
   replica_->start();
-  if (!inspected_store_) inspected_store_ = std::make_unique<ChatStore>(*database_);
+  if (!inspected_store_) {
+    inspected_store_ = std::make_unique<ChatStore>(*database_);
+  }
 }
 
 void SimulatedServer::crash() {

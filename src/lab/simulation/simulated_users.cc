@@ -9,7 +9,9 @@ namespace parley::lab {
 namespace {
 
 Request request_for(const Operation& operation) {
-  if (!operation.sent_text) return ListMessages{.account = account_of(operation.user)};
+  if (!operation.sent_text) {
+    return ListMessages{.account = account_of(operation.user)};
+  }
   return SendMessage{.account = account_of(operation.user),
                      .recipient = account_of(partner_of(operation.user)).user,
                      .text = *operation.sent_text};
@@ -42,7 +44,9 @@ void SimulatedUsers::create_account(User user) {
 void SimulatedUsers::enqueue(Operation operation) {
   UserState& user = state_of(operation.user);
   user.waiting.push_back(std::move(operation));
-  if (!user.is_busy) begin_next(user);
+  if (!user.is_busy) {
+    begin_next(user);
+  }
 }
 
 bool SimulatedUsers::are_idle() const { return std::ranges::none_of(users_, &UserState::is_busy); }
@@ -56,7 +60,9 @@ std::vector<Operation> SimulatedUsers::take_operations() {
 
 void SimulatedUsers::begin_next(UserState& user) {
   user.is_busy = !user.waiting.empty();
-  if (!user.is_busy) return;
+  if (!user.is_busy) {
+    return;
+  }
   const std::size_t index = operations_.size();
   operations_.push_back(std::move(user.waiting.front()));
   user.waiting.pop_front();
@@ -79,8 +85,12 @@ void SimulatedUsers::complete(std::size_t index, const std::optional<Response>& 
   Operation& operation = operations_[index];
   operation.ended_at = next_position_++;
   operation.succeeded = response && !response->refusal;
-  if (operation.succeeded && !operation.sent_text) operation.listed = texts_of(response->messages);
-  if (queue_.cause().operation == index) operation.hops = queue_.cause().hops;
+  if (operation.succeeded && !operation.sent_text) {
+    operation.listed = texts_of(response->messages);
+  }
+  if (queue_.cause().operation == index) {
+    operation.hops = queue_.cause().hops;
+  }
   if (recorder_.is_recording()) {
     operation.completion_event = *recorder_.add(Completion{.user = operation.user,
                                                            .sent_text = operation.sent_text,

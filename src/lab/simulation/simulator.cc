@@ -31,7 +31,9 @@ class Simulation {
         detail_(detail),
         network_(seed, queue_, recorder_),
         users_(protocol, queue_, network_, recorder_) {
-    for (const ServerId id : simulated_server_ids()) servers_.emplace_back(id, protocol, network_);
+    for (const ServerId id : simulated_server_ids()) {
+      servers_.emplace_back(id, protocol, network_);
+    }
   }
 
   SimulatedRun run(const std::vector<Step>& steps) && {
@@ -43,7 +45,9 @@ class Simulation {
       });
     }
     run_step([this] { run_epilogue(); });
-    if (!is_stopped()) result_.history.final_servers = server_states();
+    if (!is_stopped()) {
+      result_.history.final_servers = server_states();
+    }
     result_.history.operations = users_.take_operations();
     result_.record.events = recorder_.take_events();
     return std::move(result_);
@@ -51,10 +55,14 @@ class Simulation {
 
  private:
   void run_prologue() {
-    for (SimulatedServer& server : servers_) server.start();
+    for (SimulatedServer& server : servers_) {
+      server.start();
+    }
     wait(kSettlingWait);
     for (const User user : {User::alice, User::bob}) {
-      if (is_stopped()) break;
+      if (is_stopped()) {
+        break;
+      }
       users_.create_account(user);
       wait_for_users();
       if (!is_stopped() && !users_.has_account(user)) {
@@ -65,7 +73,9 @@ class Simulation {
     wait(kCallTimeout);  // Lets the accounts reach every replica.
     if (detail_ == Detail::all_events) {
       std::vector<const SimulatedServer*> watched;
-      for (const SimulatedServer& server : servers_) watched.push_back(&server);
+      for (const SimulatedServer& server : servers_) {
+        watched.push_back(&server);
+      }
       recorder_.start(watched);
       result_.record.start = outcome();
     }
@@ -78,13 +88,17 @@ class Simulation {
       note_progress();
       body();
     }
-    if (detail_ == Detail::all_events) result_.record.steps.push_back(outcome());
+    if (detail_ == Detail::all_events) {
+      result_.record.steps.push_back(outcome());
+    }
     ++step_;
   }
 
   void run_epilogue() {
     wait_for_users();
-    if (!is_stopped()) perform(HealStep{});
+    if (!is_stopped()) {
+      perform(HealStep{});
+    }
     wait(kSettlingWait);
     // Restart the servers in the reverse order of their crashes, as a careful operator would: the server that
     // crashed last probably has the newest data.
@@ -92,7 +106,9 @@ class Simulation {
       perform(RestartStep{.server = crashed_.back()});
       wait(kSettlingWait);
     }
-    if (is_stopped()) return;
+    if (is_stopped()) {
+      return;
+    }
     // Make one final read per server, so that a client which uses the servers in turn reads from all of them.
     for (std::uint32_t read = 0; read < kSimulatedServers; ++read) {
       users_.enqueue({.user = User::bob, .is_final_read = true});
@@ -105,7 +121,9 @@ class Simulation {
 
   void perform(const CrashStep& step) {
     SimulatedServer& server = servers_[node_index(step.server)];
-    if (!server.is_running()) return;
+    if (!server.is_running()) {
+      return;
+    }
     recorder_.add(Fault{step});
     server.crash();
     crashed_.push_back(step.server);
@@ -113,7 +131,9 @@ class Simulation {
 
   void perform(const RestartStep& step) {
     SimulatedServer& server = servers_[node_index(step.server)];
-    if (server.is_running()) return;
+    if (server.is_running()) {
+      return;
+    }
     recorder_.add(Fault{step});
     std::erase(crashed_, step.server);
     server.start();
@@ -121,11 +141,15 @@ class Simulation {
   }
 
   void perform(const CutStep& step) {
-    if (network_.links().cut(step.side)) recorder_.add(Fault{step});
+    if (network_.links().cut(step.side)) {
+      recorder_.add(Fault{step});
+    }
   }
 
   void perform(const HealStep& step) {
-    if (network_.links().heal()) recorder_.add(Fault{step});
+    if (network_.links().heal()) {
+      recorder_.add(Fault{step});
+    }
   }
 
   void wait(Duration duration) {
@@ -136,16 +160,22 @@ class Simulation {
 
   void wait_for_users() {
     while (!users_.are_idle() && !is_stopped()) {
-      if (!run_next(progress_.time + kMaxRequestTime)) stop();
+      if (!run_next(progress_.time + kMaxRequestTime)) {
+        stop();
+      }
     }
   }
 
   // Runs the next queued action. Returns false if no action is due by `deadline`, or if the run has been
   // stopped.
   bool run_next(Duration deadline) {
-    if (is_stopped() || !queue_.run_next(deadline)) return false;
+    if (is_stopped() || !queue_.run_next(deadline)) {
+      return false;
+    }
     recorder_.add_store_changes();
-    if (users_.finished_requests() != progress_.finished_requests) note_progress();
+    if (users_.finished_requests() != progress_.finished_requests) {
+      note_progress();
+    }
     if (++progress_.actions_since > kMaxActionsWithoutProgress ||
         network_.messages_sent() - progress_.messages_sent >= kStormMessages) {
       stop();
@@ -164,7 +194,9 @@ class Simulation {
 
   [[nodiscard]] std::vector<ServerState> server_states() const {
     std::vector<ServerState> states;
-    for (const SimulatedServer& server : servers_) states.push_back(server.state());
+    for (const SimulatedServer& server : servers_) {
+      states.push_back(server.state());
+    }
     return states;
   }
 

@@ -12,7 +12,9 @@ std::vector<Example> all_examples() {
   for (const ExampleFile& file : example_files()) {
     const std::string name(file.name);
     auto trace = parse_trace(file.contents);
-    if (!trace) base::stop_process("the built-in example " + name + " is invalid: " + trace.error());
+    if (!trace) {
+      base::stop_process("the built-in example " + name + " is invalid: " + trace.error());
+    }
     examples.push_back({.name = name, .trace = std::move(*trace)});
   }
   return examples;

@@ -32,8 +32,12 @@ class TraceError : public std::runtime_error {
 // Returns a value from the file in a form that is short and safe to print.
 std::string show_value(const nlohmann::json& value) {
   constexpr std::size_t kMaxShownBytes = 40;
-  if (value.is_array()) return "a list";
-  if (value.is_object()) return "an object";
+  if (value.is_array()) {
+    return "a list";
+  }
+  if (value.is_object()) {
+    return "an object";
+  }
   const std::string text = value.dump(-1, ' ', /*ensure_ascii=*/true);
   return text.size() <= kMaxShownBytes ? text : text.substr(0, kMaxShownBytes) + "...";
 }
@@ -45,7 +49,9 @@ bool has_control_character(std::string_view text) {
   unsigned char previous = 0;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || byte == 0x7F || (previous == 0xC2 && byte < 0xA0)) return true;
+    if (byte < 0x20 || byte == 0x7F || (previous == 0xC2 && byte < 0xA0)) {
+      return true;
+    }
     previous = byte;
   }
   return false;
@@ -54,10 +60,14 @@ bool has_control_character(std::string_view text) {
 std::optional<Node> node_from_json(const nlohmann::json& value) {
   if (value.is_number_unsigned()) {
     const auto id = value.get<std::uint64_t>();
-    if (id >= 1 && id <= kSimulatedServers) return ServerId(static_cast<std::uint32_t>(id));
+    if (id >= 1 && id <= kSimulatedServers) {
+      return ServerId(static_cast<std::uint32_t>(id));
+    }
   }
   for (const User user : {User::alice, User::bob}) {
-    if (value == account_of(user).user || value == first_name_of(user)) return user;
+    if (value == account_of(user).user || value == first_name_of(user)) {
+      return user;
+    }
   }
   return std::nullopt;
 }
@@ -73,7 +83,9 @@ class TraceFields {
 
   void allow_only(std::initializer_list<std::string_view> names) const {
     for (const auto& field : object_.items()) {
-      if (std::ranges::find(names, field.key()) != names.end()) continue;
+      if (std::ranges::find(names, field.key()) != names.end()) {
+        continue;
+      }
       throw TraceError(fmt::format("{} has the unknown field {}; its fields are {}", place_,
                                    show_value(field.key()), fmt::join(names, ", ")));
     }
@@ -82,7 +94,9 @@ class TraceFields {
   [[nodiscard]] bool has(std::string_view name) const { return object_.contains(name); }
 
   [[nodiscard]] const nlohmann::json& value(std::string_view name) const {
-    if (!has(name)) throw TraceError(fmt::format("{} lacks the field \"{}\"", place_, name));
+    if (!has(name)) {
+      throw TraceError(fmt::format("{} lacks the field \"{}\"", place_, name));
+    }
     return object_.at(name);
   }
 
@@ -103,12 +117,16 @@ class TraceFields {
   }
 
   [[nodiscard]] std::string text(std::string_view name, std::size_t max_bytes) const {
-    if (!value(name).is_string()) throw mismatch(name, "text in quotes");
+    if (!value(name).is_string()) {
+      throw mismatch(name, "text in quotes");
+    }
     auto found = value(name).get<std::string>();
     if (found.size() > max_bytes) {
       throw error(name, fmt::format("has {} bytes, but the limit is {}", found.size(), max_bytes));
     }
-    if (has_control_character(found)) throw error(name, "must not contain line breaks or control characters");
+    if (has_control_character(found)) {
+      throw error(name, "must not contain line breaks or control characters");
+    }
     return found;
   }
 
@@ -122,7 +140,9 @@ class TraceFields {
   }
 
   [[nodiscard]] const nlohmann::json& list(std::string_view name) const {
-    if (!value(name).is_array()) throw mismatch(name, "a list in square brackets");
+    if (!value(name).is_array()) {
+      throw mismatch(name, "a list in square brackets");
+    }
     return value(name);
   }
 
@@ -133,14 +153,18 @@ class TraceFields {
 
 User parse_step_user(const TraceFields& step) {
   const std::optional<Node> node = node_from_json(step.value("user"));
-  if (!node || !std::holds_alternative<User>(*node)) throw step.mismatch("user", R"("alice" or "bob")");
+  if (!node || !std::holds_alternative<User>(*node)) {
+    throw step.mismatch("user", R"("alice" or "bob")");
+  }
   return std::get<User>(*node);
 }
 
 SendStep parse_send_step(const TraceFields& step) {
   step.allow_only({"action", "user", "text", "wait_ms"});
   SendStep send{.user = parse_step_user(step), .text = step.text("text", kMaxTraceTextBytes)};
-  if (send.text.empty()) throw step.error("text", "must not be empty");
+  if (send.text.empty()) {
+    throw step.error("text", "must not be empty");
+  }
   return send;
 }
 
@@ -166,8 +190,12 @@ CutStep parse_cut_step(const TraceFields& step) {
 
 Action parse_step_action(const TraceFields& step) {
   const std::string action = step.choice("action", {"send", "read", "crash", "restart", "cut", "heal"});
-  if (action == "send") return parse_send_step(step);
-  if (action == "cut") return parse_cut_step(step);
+  if (action == "send") {
+    return parse_send_step(step);
+  }
+  if (action == "cut") {
+    return parse_cut_step(step);
+  }
   if (action == "read") {
     step.allow_only({"action", "user", "wait_ms"});
     return ReadStep{.user = parse_step_user(step)};
@@ -212,13 +240,21 @@ Trace parse_trace_object(const nlohmann::json& json) {
   const TraceFields fields(json, "the trace");
   fields.allow_only({"protocol", "title", "description", "breaks", "seed", "steps"});
   std::vector<std::string_view> protocols;
-  for (const Protocol& protocol : all_protocols_and_variants()) protocols.push_back(protocol.name);
+  for (const Protocol& protocol : all_protocols_and_variants()) {
+    protocols.push_back(protocol.name);
+  }
   Trace trace{.protocol = fields.choice("protocol", protocols)};
-  if (fields.has("title")) trace.title = fields.text("title", kMaxTraceTextBytes);
-  if (fields.has("description")) trace.description = fields.text("description", kMaxTraceDescriptionBytes);
+  if (fields.has("title")) {
+    trace.title = fields.text("title", kMaxTraceTextBytes);
+  }
+  if (fields.has("description")) {
+    trace.description = fields.text("description", kMaxTraceDescriptionBytes);
+  }
   if (fields.has("breaks")) {
     std::vector<std::string_view> promises;
-    for (const Promise promise : kAllPromises) promises.push_back(promise_name(promise));
+    for (const Promise promise : kAllPromises) {
+      promises.push_back(promise_name(promise));
+    }
     trace.broken_promise = find_promise(fields.choice("breaks", promises));
   }
   trace.schedule.seed = fields.has("seed")
@@ -231,9 +267,12 @@ Trace parse_trace_object(const nlohmann::json& json) {
 // Returns an error message that says where the JSON text is invalid. The JSON library's own message is not
 // used, because it quotes the file's bytes without limit or escaping.
 std::string describe_syntax_error(std::string_view text, std::size_t bytes_read) {
-  if (text.find_first_not_of(" \t\n") == std::string_view::npos) return "the trace is empty";
-  if (bytes_read > text.size())
+  if (text.find_first_not_of(" \t\n") == std::string_view::npos) {
+    return "the trace is empty";
+  }
+  if (bytes_read > text.size()) {
     return "the trace is not valid JSON: it ends before a closing quote or bracket";
+  }
   const std::string_view before = text.substr(0, std::max<std::size_t>(bytes_read, 1) - 1);
   const std::size_t line_start = before.rfind('\n') + 1;  // Wraps around to 0 on the first line.
   return fmt::format(
@@ -247,7 +286,9 @@ std::string json_string(const std::string& text) {
 }
 
 std::string node_as_json(Node node) {
-  if (const auto* const server = std::get_if<ServerId>(&node)) return std::to_string(server->value());
+  if (const auto* const server = std::get_if<ServerId>(&node)) {
+    return std::to_string(server->value());
+  }
   return json_string(account_of(std::get<User>(node)).user);
 }
 
@@ -266,7 +307,9 @@ struct ActionFormatter {
   }
   std::string operator()(const CutStep& cut) const {
     std::vector<std::string> side;
-    for (const Node node : cut.side) side.push_back(node_as_json(node));
+    for (const Node node : cut.side) {
+      side.push_back(node_as_json(node));
+    }
     return fmt::format(R"("cut", "side": [{}])", fmt::join(side, ", "));
   }
   std::string operator()(const HealStep& /*heal*/) const { return R"("heal")"; }
@@ -293,17 +336,23 @@ std::expected<Trace, std::string> parse_trace(std::string_view text) {
 
 std::string format_trace(const Trace& trace) {
   std::string text = fmt::format("{{\n  \"protocol\": {},\n", json_string(trace.protocol));
-  if (!trace.title.empty()) text += fmt::format("  \"title\": {},\n", json_string(trace.title));
-  if (!trace.description.empty())
+  if (!trace.title.empty()) {
+    text += fmt::format("  \"title\": {},\n", json_string(trace.title));
+  }
+  if (!trace.description.empty()) {
     text += fmt::format("  \"description\": {},\n", json_string(trace.description));
-  if (trace.broken_promise)
+  }
+  if (trace.broken_promise) {
     text += fmt::format("  \"breaks\": \"{}\",\n", promise_name(*trace.broken_promise));
+  }
   text += fmt::format("  \"seed\": {},\n  \"steps\": [", trace.schedule.seed);
   std::string_view separator = "\n";
   for (const Step& step : trace.schedule.steps) {
     text += fmt::format(R"({}    {{"action": {})", std::exchange(separator, ",\n"),
                         std::visit(ActionFormatter(), step.action));
-    if (step.wait != kSettlingWait) text += fmt::format(R"(, "wait_ms": {})", step.wait.count());
+    if (step.wait != kSettlingWait) {
+      text += fmt::format(R"(, "wait_ms": {})", step.wait.count());
+    }
     text += '}';
   }
   return text + "\n  ]\n}\n";

@@ -160,7 +160,9 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(WriteSnapshotPiece& job, const std
   auto written = incoming_->write_at(job.offset_bytes, job.data.view());
   if (written && job.offset_bytes / kSnapshotSyncInterval_bytes != end_bytes / kSnapshotSyncInterval_bytes) {
     written = incoming_->sync_data();
-    if (written) written = check_reserve();
+    if (written) {
+      written = check_reserve();
+    }
   }
   if (!written) {
     incoming_.reset();

@@ -17,7 +17,9 @@ std::string join(const std::vector<std::string>& parts) { return fmt::format("{}
 
 std::string list(const std::vector<Member>& members) {
   std::vector<std::string> names;
-  for (const Member& member : members) names.push_back(describe(member));
+  for (const Member& member : members) {
+    names.push_back(describe(member));
+  }
   return "(" + join(names) + ")";
 }
 
@@ -30,15 +32,21 @@ std::string excerpt(const Payload& data) {
   constexpr std::size_t kShownBytes = 32;
   std::string text(data.view().substr(0, kShownBytes));
   for (char& byte : text) {
-    if (byte < ' ' || byte > '~') byte = '.';
+    if (byte < ' ' || byte > '~') {
+      byte = '.';
+    }
   }
-  if (data.size_bytes() > kShownBytes) text += fmt::format("...{}", data.size_bytes());
+  if (data.size_bytes() > kShownBytes) {
+    text += fmt::format("...{}", data.size_bytes());
+  }
   return "\"" + text + "\"";
 }
 
 std::string describe_entries(const std::vector<Entry>& entries) {
   std::vector<std::string> parts;
-  for (const Entry& entry : entries) parts.push_back(describe(entry));
+  for (const Entry& entry : entries) {
+    parts.push_back(describe(entry));
+  }
   return "[" + fmt::format("{}", fmt::join(parts, ", ")) + "]";
 }
 
@@ -62,7 +70,9 @@ std::string describe_body(const AppendRequest& body) {
                      body.commit.value(), describe_entries(body.entries));
 }
 std::string describe_body(const AppendResponse& body) {
-  if (!body.rejected) return fmt::format("append_response match={}", body.match_index.value());
+  if (!body.rejected) {
+    return fmt::format("append_response match={}", body.match_index.value());
+  }
   return fmt::format("append_response rejected prev={} hint={}", body.rejected_prev.value(),
                      index_and_term(body.hint_index, body.hint_term));
 }
@@ -146,16 +156,26 @@ std::string describe(ChangeError error) {
 }
 
 std::string describe(const Member& member) {
-  if (member.incarnation.value() == 1) return fmt::format("n{}", member.id.value());
+  if (member.incarnation.value() == 1) {
+    return fmt::format("n{}", member.id.value());
+  }
   return fmt::format("n{}@{:x}", member.id.value(), member.incarnation.value());
 }
 
 std::string describe(const Configuration& configuration) {
   std::string text = "voters=" + list(configuration.voters);
-  if (is_joint(configuration)) text += " outgoing=" + list(configuration.outgoing_voters);
-  if (!configuration.learners.empty()) text += " learners=" + list(configuration.learners);
-  if (!configuration.next_learners.empty()) text += " next_learners=" + list(configuration.next_learners);
-  if (configuration.leaves_joint_by_itself) text += " auto";
+  if (is_joint(configuration)) {
+    text += " outgoing=" + list(configuration.outgoing_voters);
+  }
+  if (!configuration.learners.empty()) {
+    text += " learners=" + list(configuration.learners);
+  }
+  if (!configuration.next_learners.empty()) {
+    text += " next_learners=" + list(configuration.next_learners);
+  }
+  if (configuration.leaves_joint_by_itself) {
+    text += " auto";
+  }
   return text;
 }
 
@@ -183,10 +203,15 @@ std::string describe(const HardState& hard_state) {
 
 std::string describe(const StorageBatch& batch) {
   std::vector<std::string> parts{fmt::format("#{}", batch.number)};
-  if (batch.hard_state) parts.push_back(describe(*batch.hard_state));
-  if (batch.installed)
+  if (batch.hard_state) {
+    parts.push_back(describe(*batch.hard_state));
+  }
+  if (batch.installed) {
     parts.push_back("installed " + index_and_term(batch.installed->index, batch.installed->term));
-  if (!batch.entries.empty()) parts.push_back(describe_entries(batch.entries));
+  }
+  if (!batch.entries.empty()) {
+    parts.push_back(describe_entries(batch.entries));
+  }
   return join(parts);
 }
 
@@ -205,16 +230,27 @@ std::string describe(const Status& status) {
 std::string describe_progress(const Core& core) {
   const Leader* leader = core.machine().as_leader();
   std::string text;
-  if (leader == nullptr) return text;
+  if (leader == nullptr) {
+    return text;
+  }
   for (const Progress& peer : leader->peers) {
     text += fmt::format("{}: {} match={} next={}", describe(peer.member), name(peer.state),
                         peer.match.value(), peer.next.value());
-    if (peer.window.count() > 0) text += fmt::format(" inflight={}", peer.window.count());
-    if (peer.leaving) text += " leaving";
-    if (peer.probe_sent) text += " paused";
-    if (peer.state == ProgressState::replicate && peer.window.is_full(core.config().flow)) text += " full";
-    if (core.machine().now - peer.last_heard >= core.config().timing.election_timeout_ticks)
+    if (peer.window.count() > 0) {
+      text += fmt::format(" inflight={}", peer.window.count());
+    }
+    if (peer.leaving) {
+      text += " leaving";
+    }
+    if (peer.probe_sent) {
+      text += " paused";
+    }
+    if (peer.state == ProgressState::replicate && peer.window.is_full(core.config().flow)) {
+      text += " full";
+    }
+    if (core.machine().now - peer.last_heard >= core.config().timing.election_timeout_ticks) {
       text += " inactive";
+    }
     text += "\n";
   }
   return text;

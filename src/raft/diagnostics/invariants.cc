@@ -15,7 +15,9 @@ namespace {
 class Checker {
  public:
   void expect(bool holds, std::string_view rule) {
-    if (!holds) broken_.emplace_back(rule);
+    if (!holds) {
+      broken_.emplace_back(rule);
+    }
   }
   [[nodiscard]] std::vector<std::string> broken() && { return std::move(broken_); }
 
@@ -81,17 +83,23 @@ void check_leader(Checker& checker, const CoreState& state, const Leader& leader
   std::erase(expected, state.self());
   std::vector<Member> known;
   for (const Progress& peer : leader.peers) {
-    if (!peer.leaving) known.push_back(peer.member);
+    if (!peer.leaving) {
+      known.push_back(peer.member);
+    }
     checker.expect(peer.leaving != is_member(state.configuration(), peer.member),
                    "12: a peer must be marked as leaving exactly if it is not in the configuration");
   }
   checker.expect(expected == known, "12: a leader must track the progress of each other member exactly once");
-  for (const Progress& peer : leader.peers) check_peer(checker, state, peer);
+  for (const Progress& peer : leader.peers) {
+    check_peer(checker, state, peer);
+  }
   std::size_t uncommitted_bytes = 0;
   for (Index at = std::max(state.commit.next(), leader.term_start); at <= state.log.last(); at = at.next()) {
     const Entry* entry = state.log.cached(at);
     checker.expect(entry != nullptr, "2: uncommitted entries of this term must be cached");
-    if (entry != nullptr) uncommitted_bytes += entry_size_bytes(*entry);
+    if (entry != nullptr) {
+      uncommitted_bytes += entry_size_bytes(*entry);
+    }
   }
   checker.expect(uncommitted_bytes == leader.uncommitted_bytes,
                  "13: uncommitted_bytes must equal the size of the uncommitted entries");
@@ -104,7 +112,9 @@ std::vector<std::string> broken_invariants(const Core& core) {
   Checker checker;
   check_log(checker, state);
   check_commit(checker, state);
-  if (const Leader* leader = state.as_leader(); leader != nullptr) check_leader(checker, state, *leader);
+  if (const Leader* leader = state.as_leader(); leader != nullptr) {
+    check_leader(checker, state, *leader);
+  }
   if (std::holds_alternative<Candidate>(state.role)) {
     checker.expect(state.hard_state.voted_for == state.self(), "14: a candidate must have voted for itself");
   }

@@ -44,10 +44,14 @@ bool check_term(CoreState& state, const Message& message, const Body& body) {
       // Drop a granted pre-vote from a voter in a newer term. Such a grant cannot answer this node's current
       // request. For example, in term 5 this node requests pre-votes for term 6. A voter grants a pre-vote
       // only for a term above its own, so a voter in term 6 or later would refuse that request.
-      if (body.granted) return false;
+      if (body.granted) {
+        return false;
+      }
     }
     if constexpr (is_one_of<Body, VoteRequest>) {
-      if (!state.is_bootstrapped() || (lease_holds(state) && !body.leadership_transfer)) return false;
+      if (!state.is_bootstrapped() || (lease_holds(state) && !body.leadership_transfer)) {
+        return false;
+      }
     }
     become_follower(state, message.term,
                     is_from_leader<Body> ? std::optional<Member>(message.from) : std::nullopt);
@@ -55,12 +59,16 @@ bool check_term(CoreState& state, const Message& message, const Body& body) {
   } else if (message.term < state.term()) {
     // A voter that grants a pre-vote may itself be in an older term than this node. Its grant still counts,
     // because the grant is for the term in `body.next_term`, and not for the voter's own term.
-    if constexpr (is_one_of<Body, PreVoteResponse>) return body.granted;
+    if constexpr (is_one_of<Body, PreVoteResponse>) {
+      return body.granted;
+    }
     // Inform a stale leader of the newer term, which makes it step down. Otherwise this node would ignore
     // that leader forever. The response is held back until the newer term is stored, so a node whose disk
     // hangs never sends it. That is intended: a node with a hanging disk cannot campaign, so it must not
     // depose a leader that the cluster still needs.
-    if constexpr (is_from_leader<Body>) state.send_once_stored(message.from, HeartbeatResponse{.round = 0});
+    if constexpr (is_from_leader<Body>) {
+      state.send_once_stored(message.from, HeartbeatResponse{.round = 0});
+    }
     return false;
   }
   return true;
@@ -70,9 +78,13 @@ void step_message(CoreState& state, const Message& message) {
   std::visit(
       [&]<class Body>(const Body& body) {
         if constexpr (requires_member_sender<Body>) {
-          if (!is_member(state.configuration(), message.from)) return;
+          if (!is_member(state.configuration(), message.from)) {
+            return;
+          }
         }
-        if (check_term(state, message, body)) handle(state, message, body);
+        if (check_term(state, message, body)) {
+          handle(state, message, body);
+        }
       },
       message.body);
 }
@@ -115,10 +127,16 @@ bool fits_unapplied_limit(const CoreState& state, const Entry& entry) {
 void deliver_committed(CoreState& state) {
   for (;;) {
     const Index next = state.unapplied.last_delivered().next();
-    if (!is_deliverable(state, next)) return;
+    if (!is_deliverable(state, next)) {
+      return;
+    }
     const Entry* entry = state.log.cached(next);
-    if (entry == nullptr) break;
-    if (!fits_unapplied_limit(state, *entry)) return;
+    if (entry == nullptr) {
+      break;
+    }
+    if (!fits_unapplied_limit(state, *entry)) {
+      return;
+    }
     deliver(state, *entry);
   }
   const FlowConfig& flow = state.config.flow;
@@ -136,12 +154,20 @@ void deliver_committed(CoreState& state) {
 
 // Delivers entries that the caller has read from disk for this node's own state machine.
 void deliver_fetched(CoreState& state, const FetchRequest& request, std::vector<Entry> entries) {
-  if (!state.fetching_for_self) return;
+  if (!state.fetching_for_self) {
+    return;
+  }
   state.fetching_for_self = false;
-  if (entries.empty()) state.self_fetch_not_before = state.now + 1;
-  if (request.first != state.unapplied.last_delivered().next()) return;
+  if (entries.empty()) {
+    state.self_fetch_not_before = state.now + 1;
+  }
+  if (request.first != state.unapplied.last_delivered().next()) {
+    return;
+  }
   for (Entry& entry : entries) {
-    if (!is_deliverable(state, entry.index)) return;
+    if (!is_deliverable(state, entry.index)) {
+      return;
+    }
     if (!fits_unapplied_limit(state, entry)) {
       state.self_fetch_waits_for_apply = true;
       return;
@@ -152,7 +178,9 @@ void deliver_fetched(CoreState& state, const FetchRequest& request, std::vector<
 
 // Collects all changes that have not been handed to the disk yet into one StorageBatch.
 void start_batch(CoreState& state) {
-  if (!state.needs_batch()) return;
+  if (!state.needs_batch()) {
+    return;
+  }
   StorageBatch batch;
   if (state.hard_state != state.handed_hard_state) {
     batch.hard_state = state.hard_state;
@@ -175,7 +203,9 @@ Core::Core(Config config, RecoveredLog log, Index applied)
     : state_(std::make_unique<CoreState>(std::move(config), std::move(log), applied)) {}
 Core::Core(const Core& other) : state_(std::make_unique<CoreState>(*other.state_)) {}
 Core& Core::operator=(const Core& other) {
-  if (this == &other) return *this;
+  if (this == &other) {
+    return *this;
+  }
   if (state_ == nullptr) {  // This core was moved from.
     state_ = std::make_unique<CoreState>(*other.state_);
   } else {
@@ -192,7 +222,9 @@ std::uint64_t Core::hash() const { return hash_of(*state_); }
 void Core::found(const BootstrapRecord& record) {
   base::ensure(!state_->is_bootstrapped(), "only an empty log may be bootstrapped");
   const Term first_term(1);
-  if (state_->term() < first_term) become_follower(*state_, first_term, std::nullopt);
+  if (state_->term() < first_term) {
+    become_follower(*state_, first_term, std::nullopt);
+  }
   append_to_log(
       *state_,
       {.index = Index(1), .term = first_term, .kind = EntryKind::founding, .data = Payload(encode(record))},
@@ -200,7 +232,9 @@ void Core::found(const BootstrapRecord& record) {
 }
 
 void Core::step(const Message& message) {
-  if (message.to != state_->self() || message.from == state_->self()) return;
+  if (message.to != state_->self() || message.from == state_->self()) {
+    return;
+  }
   step_message(*state_, message);
 }
 
@@ -227,7 +261,9 @@ std::expected<Index, ChangeRefusal> Core::propose_configuration(const Configurat
 void Core::read(std::uint64_t read_id) { start_read(*state_, read_id); }
 
 void Core::persisted(std::uint64_t batch_number) {
-  if (const auto stored = state_->durability.finish_batch(batch_number)) state_->log.mark_stored(*stored);
+  if (const auto stored = state_->durability.finish_batch(batch_number)) {
+    state_->log.mark_stored(*stored);
+  }
   release_held_messages(*state_);
   advance_commit(*state_);
 }
@@ -259,9 +295,13 @@ void Core::applied(Index index) {
 }
 
 bool Core::install(const CompactionPoint& point) {
-  if (point.index <= state_->commit || state_->as_leader() != nullptr) return false;
+  if (point.index <= state_->commit || state_->as_leader() != nullptr) {
+    return false;
+  }
   // The snapshot may come from a term that this node has not seen yet.
-  if (point.term > state_->term()) become_follower(*state_, point.term, std::nullopt);
+  if (point.term > state_->term()) {
+    become_follower(*state_, point.term, std::nullopt);
+  }
   if (state_->log.install(point)) {
     state_->membership.compact(point);
   } else {
@@ -300,7 +340,9 @@ void Core::transfer_leadership(Member target, bool by_operator) {
 
 void Core::step_down() {
   state_->campaign_allowed = false;
-  if (state_->as_leader() != nullptr) become_follower(*state_, state_->term(), std::nullopt);
+  if (state_->as_leader() != nullptr) {
+    become_follower(*state_, state_->term(), std::nullopt);
+  }
 }
 
 void Core::commit_news_may_wait(bool allowed) { state_->may_defer_commit_notice = allowed; }
@@ -310,8 +352,9 @@ void Core::may_campaign(bool allowed) { state_->campaign_allowed = allowed; }
 void Core::campaign() { raft::campaign(*state_); }
 
 void Core::forget_leader() {
-  if (const auto* follower = std::get_if<Follower>(&state_->role); follower == nullptr || !follower->leader)
+  if (const auto* follower = std::get_if<Follower>(&state_->role); follower == nullptr || !follower->leader) {
     return;
+  }
   become_follower(*state_, state_->term(), std::nullopt);
 }
 
@@ -347,7 +390,9 @@ Status Core::status() const {
     status.is_transferring = leading->transfer.has_value();
     status.leads_by_order = leading->by_operator;
     for (const Progress& peer : leading->peers) {
-      if (peer.leaving) continue;
+      if (peer.leaving) {
+        continue;
+      }
       status.peers.push_back({.member = peer.member,
                               .match = peer.match,
                               .recently_active = is_recently_active(*state_, peer),

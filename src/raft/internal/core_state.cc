@@ -37,8 +37,12 @@ CoreState::CoreState(Config core_config, RecoveredLog recovered, Index applied)
 }
 
 std::optional<Member> CoreState::known_leader() const {
-  if (as_leader() != nullptr) return self();
-  if (const auto* follower = std::get_if<Follower>(&role)) return follower->leader;
+  if (as_leader() != nullptr) {
+    return self();
+  }
+  if (const auto* follower = std::get_if<Follower>(&role)) {
+    return follower->leader;
+  }
   return std::nullopt;
 }
 
@@ -61,7 +65,9 @@ void CoreState::send_once_stored(const Member& to, MessageBody body) {
 void append_to_log(CoreState& state, Entry entry, std::optional<Configuration> configuration) {
   const Index index = entry.index;
   state.log.append(std::move(entry));
-  if (configuration) state.membership.append(index, std::move(*configuration));
+  if (configuration) {
+    state.membership.append(index, std::move(*configuration));
+  }
 }
 
 void truncate_log(CoreState& state, Index from) {

@@ -17,7 +17,9 @@ class Hasher {
     for (const auto* list : {&configuration.voters, &configuration.outgoing_voters, &configuration.learners,
                              &configuration.next_learners, &configuration.removed}) {
       add(list->size());
-      for (const Member& member : *list) add(member);
+      for (const Member& member : *list) {
+        add(member);
+      }
     }
   }
   void add(const Log& log) {
@@ -56,7 +58,9 @@ std::uint64_t hash_of(const CoreState& state) {
   Hasher hasher;
   hasher.add(state.self());
   hasher.add(state.term().value());
-  if (state.hard_state.voted_for) hasher.add(*state.hard_state.voted_for);
+  if (state.hard_state.voted_for) {
+    hasher.add(*state.hard_state.voted_for);
+  }
   hasher.add(state.configuration());
   hasher.add(state.log);
   hasher.add(state.durability.last_batch());
@@ -66,7 +70,9 @@ std::uint64_t hash_of(const CoreState& state) {
   hasher.add(state.role.index());
   hasher.add(state.election_elapsed);
   hasher.add(state.election_timeout);
-  if (const Leader* leader = state.as_leader(); leader != nullptr) hasher.add(*leader);
+  if (const Leader* leader = state.as_leader(); leader != nullptr) {
+    hasher.add(*leader);
+  }
   return hasher.value();
 }
 

@@ -18,7 +18,9 @@ void restart_election_timer(CoreState& state) {
 }
 
 void count_vote(std::vector<Vote>& votes, const Member& voter, bool granted) {
-  if (std::ranges::find(votes, voter, &Vote::voter) != votes.end()) return;
+  if (std::ranges::find(votes, voter, &Vote::voter) != votes.end()) {
+    return;
+  }
   votes.push_back({.voter = voter, .granted = granted});
 }
 
@@ -26,7 +28,9 @@ VoteResult tally(const Configuration& configuration, const std::vector<Vote>& vo
   const auto half = [&](const std::vector<Member>& voters) {
     VoteCount count{.voters = voters.size()};
     for (const Vote& vote : votes) {
-      if (std::ranges::find(voters, vote.voter) == voters.end()) continue;
+      if (std::ranges::find(voters, vote.voter) == voters.end()) {
+        continue;
+      }
       ++(vote.granted ? count.granted : count.refused);
     }
     return majority_vote(count);
@@ -56,7 +60,9 @@ void start_election(CoreState& state, const TimeoutNow* transfer_request) {
   const VoteRequest request{.last_index = state.log.last(),
                             .last_term = state.log.last_term(),
                             .leadership_transfer = transfer_request != nullptr};
-  for (const Member& voter : other_voters(state)) state.send_once_stored(voter, request);
+  for (const Member& voter : other_voters(state)) {
+    state.send_once_stored(voter, request);
+  }
   state.send_once_stored(state.self(), VoteResponse{.granted = true});
 }
 
@@ -69,7 +75,9 @@ void start_pre_vote(CoreState& state) {
   }
   const PreVoteRequest request{
       .next_term = state.term().next(), .last_index = state.log.last(), .last_term = state.log.last_term()};
-  for (const Member& voter : other_voters(state)) state.send(voter, request);
+  for (const Member& voter : other_voters(state)) {
+    state.send(voter, request);
+  }
 }
 
 }  // namespace
@@ -99,14 +107,18 @@ bool disk_is_behind(const CoreState& state) {
 }
 
 bool lease_holds(const CoreState& state) {
-  if (const Leader* leader = state.as_leader(); leader != nullptr) return is_quorum_active(state, *leader);
+  if (const Leader* leader = state.as_leader(); leader != nullptr) {
+    return is_quorum_active(state, *leader);
+  }
   const auto* follower = std::get_if<Follower>(&state.role);
   return follower != nullptr && follower->leader &&
          state.now - follower->last_leader_contact < state.config.timing.election_timeout_ticks;
 }
 
 void campaign(CoreState& state) {
-  if (state.as_leader() != nullptr || !may_lead(state)) return;
+  if (state.as_leader() != nullptr || !may_lead(state)) {
+    return;
+  }
   if (disk_is_behind(state)) {
     state.election_elapsed = state.election_timeout;
     return;
@@ -116,7 +128,9 @@ void campaign(CoreState& state) {
 
 void tick_election(CoreState& state) {
   ++state.election_elapsed;
-  if (state.election_elapsed < state.election_timeout) return;
+  if (state.election_elapsed < state.election_timeout) {
+    return;
+  }
   if (may_lead(state)) {
     campaign(state);
   } else {
@@ -125,7 +139,9 @@ void tick_election(CoreState& state) {
 }
 
 void handle(CoreState& state, const Message& message, const PreVoteRequest& request) {
-  if (!state.is_bootstrapped() || lease_holds(state)) return;
+  if (!state.is_bootstrapped() || lease_holds(state)) {
+    return;
+  }
   const bool granted =
       request.next_term > state.term() && state.log.is_up_to_date(request.last_index, request.last_term);
   state.send(message.from, PreVoteResponse{.next_term = request.next_term, .granted = granted});
@@ -138,7 +154,9 @@ void handle(CoreState& state, const Message& message, const PreVoteRequest& requ
 
 void handle(CoreState& state, const Message& message, const PreVoteResponse& response) {
   auto* candidate = std::get_if<PreCandidate>(&state.role);
-  if (candidate == nullptr || response.next_term != state.term().next()) return;
+  if (candidate == nullptr || response.next_term != state.term().next()) {
+    return;
+  }
   count_vote(candidate->votes, message.from, response.granted);
   switch (tally(state.configuration(), candidate->votes)) {
     case VoteResult::won:
@@ -153,7 +171,9 @@ void handle(CoreState& state, const Message& message, const PreVoteResponse& res
 }
 
 void handle(CoreState& state, const Message& message, const VoteRequest& request) {
-  if (!state.is_bootstrapped()) return;
+  if (!state.is_bootstrapped()) {
+    return;
+  }
   const auto& voted_for = state.hard_state.voted_for;
   const bool may_grant = voted_for == message.from || (!voted_for && !state.known_leader());
   if (!may_grant || !state.log.is_up_to_date(request.last_index, request.last_term)) {
@@ -167,7 +187,9 @@ void handle(CoreState& state, const Message& message, const VoteRequest& request
 
 void handle(CoreState& state, const Message& message, const VoteResponse& response) {
   auto* candidate = std::get_if<Candidate>(&state.role);
-  if (candidate == nullptr) return;
+  if (candidate == nullptr) {
+    return;
+  }
   count_vote(candidate->votes, message.from, response.granted);
   switch (tally(state.configuration(), candidate->votes)) {
     case VoteResult::won:
@@ -183,7 +205,9 @@ void handle(CoreState& state, const Message& message, const VoteResponse& respon
 
 void handle(CoreState& state, const Message& message, const TimeoutNow& request) {
   const auto* follower = std::get_if<Follower>(&state.role);
-  if (follower == nullptr || follower->leader != message.from || !may_lead(state)) return;
+  if (follower == nullptr || follower->leader != message.from || !may_lead(state)) {
+    return;
+  }
   start_election(state, &request);
 }
 

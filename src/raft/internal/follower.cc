@@ -31,7 +31,9 @@ bool is_well_formed(const Message& message, const AppendRequest& request) {
   Index index = request.prev_index;
   Term term = request.prev_term;
   for (const Entry& entry : request.entries) {
-    if (entry.index != index.next() || entry.term < term) return false;
+    if (entry.index != index.next() || entry.term < term) {
+      return false;
+    }
     index = entry.index;
     term = entry.term;
   }
@@ -58,10 +60,16 @@ bool append_entries(CoreState& state, const AppendRequest& request) {
           "old copies of their data, do not wipe this node, because only it may have the newer entries");
       continue;
     }
-    if (state.log.matches(entry.index, entry.term)) continue;
+    if (state.log.matches(entry.index, entry.term)) {
+      continue;
+    }
     auto configuration = configuration_of(entry);
-    if (!configuration) return false;
-    if (entry.index <= state.log.last()) truncate_log(state, entry.index);
+    if (!configuration) {
+      return false;
+    }
+    if (entry.index <= state.log.last()) {
+      truncate_log(state, entry.index);
+    }
     append_to_log(state, entry, std::move(*configuration));
   }
   return true;
@@ -70,7 +78,9 @@ bool append_entries(CoreState& state, const AppendRequest& request) {
 }  // namespace
 
 void handle(CoreState& state, const Message& message, const AppendRequest& request) {
-  if (!is_well_formed(message, request)) return;
+  if (!is_well_formed(message, request)) {
+    return;
+  }
   follow_leader(state, message.from);
   const Index end = index_plus(request.prev_index, request.entries.size());
   // Check that the logs match at prev_index, unless that entry is committed. A committed entry matches every
@@ -79,7 +89,9 @@ void handle(CoreState& state, const Message& message, const AppendRequest& reque
     reject_append(state, message, request);
     return;
   }
-  if (!append_entries(state, request)) return;
+  if (!append_entries(state, request)) {
+    return;
+  }
   const Index match = std::max(end, std::min(state.commit, state.log.last()));
   commit_up_to(state, std::min(request.commit, match));
   state.send_once_stored(message.from, AppendResponse{.match_index = match});
@@ -89,14 +101,20 @@ void handle(CoreState& state, const Message& message, const HeartbeatRequest& re
   follow_leader(state, message.from);
   // Adopt the leader's commit index. Unlike an append, a heartbeat needs no check that the logs match,
   // because its commit index is never above the index that this node has acknowledged in this term.
-  if (request.commit <= state.log.last()) commit_up_to(state, request.commit);
-  if (request.round != 0) state.send(message.from, HeartbeatResponse{.round = request.round});
+  if (request.commit <= state.log.last()) {
+    commit_up_to(state, request.commit);
+  }
+  if (request.round != 0) {
+    state.send(message.from, HeartbeatResponse{.round = request.round});
+  }
 }
 
 void handle(CoreState& state, const Message& message, const SnapshotOffer& offer) {
   follow_leader(state, message.from);
   // If the log has the snapshot's last entry, it also has all earlier entries, and no snapshot is needed.
-  if (state.log.matches(offer.point.index, offer.point.term)) commit_up_to(state, offer.point.index);
+  if (state.log.matches(offer.point.index, offer.point.term)) {
+    commit_up_to(state, offer.point.index);
+  }
   if (offer.point.index <= state.commit) {
     state.send_once_stored(message.from, AppendResponse{.match_index = state.commit});
     return;

@@ -76,14 +76,18 @@ void step_down_after_removal(CoreState& state, const Leader& leader) {
 // and has `leaves_joint_by_itself` set, appends the configuration that ends the joint phase. If the
 // configuration is not joint and this node is no longer a voter, steps down.
 void after_commit(CoreState& state, Leader& leader) {
-  if (has_uncommitted_change(state)) return;
+  if (has_uncommitted_change(state)) {
+    return;
+  }
   if (std::ranges::any_of(leader.peers, &Progress::leaving)) {
     replicate_with_commit_notice(state);
     std::erase_if(leader.peers, [](const Progress& peer) { return peer.leaving; });
   }
   const Configuration& current = state.configuration();
   if (is_joint(current)) {
-    if (current.leaves_joint_by_itself) append_configuration(state, leader, leave_joint(current));
+    if (current.leaves_joint_by_itself) {
+      append_configuration(state, leader, leave_joint(current));
+    }
   } else if (!is_voter(current, state.self())) {
     step_down_after_removal(state, leader);
   }
@@ -94,7 +98,9 @@ void after_commit(CoreState& state, Leader& leader) {
 // never catch up.
 bool has_healthy_majority(const CoreState& state, const Leader& leader, const std::vector<Member>& voters) {
   const auto healthy = std::ranges::count_if(voters, [&](const Member& voter) {
-    if (voter == state.self()) return true;
+    if (voter == state.self()) {
+      return true;
+    }
     const Progress* peer = find_peer(leader, voter);
     return peer != nullptr && is_recently_active(state, *peer) && is_caught_up(state, *peer);
   });
@@ -142,7 +148,9 @@ bool is_caught_up(const CoreState& state, const Progress& peer) {
 
 bool is_quorum_active(const CoreState& state, const Leader& leader) {
   const std::uint64_t quorum_last_heard = quorum_value(state.configuration(), [&](const Member& voter) {
-    if (voter == state.self()) return state.now;
+    if (voter == state.self()) {
+      return state.now;
+    }
     const Progress* peer = find_peer(leader, voter);
     return peer == nullptr ? 0 : peer->last_heard;
   });
@@ -159,8 +167,12 @@ bool term_has_commit(const CoreState& state, const Leader& leader) {
 
 std::expected<Index, ProposeError> propose_command(CoreState& state, Payload data) {
   Leader* leader = state.as_leader();
-  if (leader == nullptr) return std::unexpected(ProposeError::not_leader);
-  if (leader->transfer) return std::unexpected(ProposeError::transferring);
+  if (leader == nullptr) {
+    return std::unexpected(ProposeError::not_leader);
+  }
+  if (leader->transfer) {
+    return std::unexpected(ProposeError::transferring);
+  }
   if (leader->uncommitted_bytes > 0 && leader->uncommitted_bytes + data.size_bytes() + kEntryOverheadBytes >
                                            state.config.flow.max_uncommitted_bytes) {
     return std::unexpected(ProposeError::overloaded);
@@ -170,15 +182,23 @@ std::expected<Index, ProposeError> propose_command(CoreState& state, Payload dat
 
 std::expected<Index, ProposeError> propose_no_op(CoreState& state) {
   Leader* leader = state.as_leader();
-  if (leader == nullptr) return std::unexpected(ProposeError::not_leader);
-  if (leader->transfer) return std::unexpected(ProposeError::transferring);
+  if (leader == nullptr) {
+    return std::unexpected(ProposeError::not_leader);
+  }
+  if (leader->transfer) {
+    return std::unexpected(ProposeError::transferring);
+  }
   return append_as_leader(state, *leader, EntryKind::no_op, Payload(), std::nullopt);
 }
 
 std::expected<Index, ChangeRefusal> propose_change(CoreState& state, const Configuration& target) {
   Leader* leader = state.as_leader();
-  if (leader == nullptr) return refusal(ChangeError::not_leader, "this node does not lead");
-  if (leader->transfer) return refusal(ChangeError::transferring, "leadership is being transferred");
+  if (leader == nullptr) {
+    return refusal(ChangeError::not_leader, "this node does not lead");
+  }
+  if (leader->transfer) {
+    return refusal(ChangeError::transferring, "leadership is being transferred");
+  }
   // A change proposed before the term's first commit could conflict with an uncommitted change of an earlier
   // leader (Ongaro, raft-dev mailing list, 2015).
   if (!term_has_commit(state, *leader)) {
@@ -188,7 +208,9 @@ std::expected<Index, ChangeRefusal> propose_change(CoreState& state, const Confi
     return refusal(ChangeError::change_under_way, "another change is under way");
   }
   auto next = next_configuration(state.configuration(), target);
-  if (!next) return refusal(ChangeError::invalid, next.error());
+  if (!next) {
+    return refusal(ChangeError::invalid, next.error());
+  }
   if (target.voters != state.configuration().voters && !has_healthy_majority(state, *leader, target.voters)) {
     return refusal(ChangeError::lacks_majority,
                    "too few of the new voters are responding and caught up to form a majority");
@@ -198,15 +220,21 @@ std::expected<Index, ChangeRefusal> propose_change(CoreState& state, const Confi
 
 void advance_commit(CoreState& state) {
   Leader* leader = state.as_leader();
-  if (leader == nullptr) return;
+  if (leader == nullptr) {
+    return;
+  }
   const Index reached(quorum_value(state.configuration(), [&](const Member& voter) {
-    if (voter == state.self()) return state.log.stored().value();
+    if (voter == state.self()) {
+      return state.log.stored().value();
+    }
     const Progress* peer = find_peer(*leader, voter);
     return peer == nullptr ? 0 : peer->match.value();
   }));
   // A leader commits by counting replicas only for entries of its own term. Earlier entries are committed
   // together with those (Raft thesis 3.6.2, figure 3.7).
-  if (reached <= state.commit || reached < leader->term_start) return;
+  if (reached <= state.commit || reached < leader->term_start) {
+    return;
+  }
   for (Index at = std::max(state.commit.next(), leader->term_start); at <= reached; at = at.next()) {
     leader->uncommitted_bytes -= entry_size_bytes(*state.log.cached(at));
   }
@@ -221,9 +249,13 @@ void tick_leader(CoreState& state) {
     return;
   }
   expire_transfer(state, leader);
-  if (++leader.heartbeat_elapsed < state.config.timing.heartbeat_ticks) return;
+  if (++leader.heartbeat_elapsed < state.config.timing.heartbeat_ticks) {
+    return;
+  }
   leader.heartbeat_elapsed = 0;
-  for (Progress& peer : leader.peers) peer.heartbeat_leaves(leader.round + 1);
+  for (Progress& peer : leader.peers) {
+    peer.heartbeat_leaves(leader.round + 1);
+  }
   start_heartbeat_round(state, leader);
   send_timeout_now_if_ready(state, leader);
 }
@@ -231,31 +263,45 @@ void tick_leader(CoreState& state) {
 void handle(CoreState& state, const Message& message, const AppendResponse& response) {
   Leader* leader = state.as_leader();
   Progress* peer = leader == nullptr ? nullptr : find_peer(*leader, message.from);
-  if (peer == nullptr) return;
+  if (peer == nullptr) {
+    return;
+  }
   peer->last_heard = state.now;
   if (response.rejected) {
-    if (peer->state == ProgressState::snapshot) return;
+    if (peer->state == ProgressState::snapshot) {
+      return;
+    }
     const Index hint = state.log.last_with_term_at_most(response.hint_index, response.hint_term);
     peer->reject(response.rejected_prev, std::min(hint, response.hint_index).next());
     return;
   }
-  if (response.match_index > state.log.last()) return;
+  if (response.match_index > state.log.last()) {
+    return;
+  }
   const bool has_advanced = peer->acknowledge(response.match_index);
   if (peer->state == ProgressState::probe ||
       (peer->state == ProgressState::snapshot && peer->match >= state.log.compaction().index)) {
     peer->become_replicate();
   }
-  if (!has_advanced) return;
-  if (leader->transfer && leader->transfer->target == message.from) send_timeout_now_if_ready(state, *leader);
+  if (!has_advanced) {
+    return;
+  }
+  if (leader->transfer && leader->transfer->target == message.from) {
+    send_timeout_now_if_ready(state, *leader);
+  }
   advance_commit(state);
 }
 
 void handle(CoreState& state, const Message& message, const HeartbeatResponse& response) {
   Leader* leader = state.as_leader();
   Progress* peer = leader == nullptr ? nullptr : find_peer(*leader, message.from);
-  if (peer == nullptr || response.round > leader->round) return;
+  if (peer == nullptr || response.round > leader->round) {
+    return;
+  }
   peer->last_heard = state.now;
-  if (response.round <= peer->acked_round) return;
+  if (response.round <= peer->acked_round) {
+    return;
+  }
   peer->acked_round = response.round;
   peer->heartbeat_answered(response.round);
   release_confirmed_reads(state);

@@ -20,7 +20,9 @@ std::size_t total_size_bytes(const std::vector<Entry>& entries) {
 void send_append(CoreState& state, Progress& peer, Term prev_term, std::vector<Entry> entries) {
   const Index prev = previous_index(peer.next);
   const Index end = index_plus(prev, entries.size());
-  if (!entries.empty() || peer.state == ProgressState::probe) peer.sent(end, total_size_bytes(entries));
+  if (!entries.empty() || peer.state == ProgressState::probe) {
+    peer.sent(end, total_size_bytes(entries));
+  }
   peer.sent_commit = std::max(peer.sent_commit, std::min(state.commit, end));
   peer.wants_empty_append = false;
   state.send(
@@ -30,8 +32,12 @@ void send_append(CoreState& state, Progress& peer, Term prev_term, std::vector<E
 }
 
 void offer_snapshot(CoreState& state, Progress& peer) {
-  if (peer.state != ProgressState::snapshot) peer.become_snapshot(state.log.compaction().index);
-  if (peer.offered) return;
+  if (peer.state != ProgressState::snapshot) {
+    peer.become_snapshot(state.log.compaction().index);
+  }
+  if (peer.offered) {
+    return;
+  }
   peer.offered = true;
   CompactionPoint point = state.log.compaction();
   point.state_file.clear();  // The file name has no meaning on another node.
@@ -39,7 +45,9 @@ void offer_snapshot(CoreState& state, Progress& peer) {
 }
 
 void request_fetch(CoreState& state, Progress& peer) {
-  if (peer.fetching || peer.fetch_not_before > state.now) return;
+  if (peer.fetching || peer.fetch_not_before > state.now) {
+    return;
+  }
   peer.fetching = true;
   state.output.fetches.push_back(
       {.peer = peer.member, .first = peer.next, .max_size_bytes = state.config.flow.max_append_size_bytes});
@@ -51,7 +59,9 @@ void send_appends(CoreState& state, Progress& peer) {
   const FlowConfig& flow = state.config.flow;
   while (!peer.fetching && peer.may_send(flow)) {
     const bool has_unsent_entries = peer.next <= state.log.last();
-    if (!has_unsent_entries && peer.state != ProgressState::probe) return;
+    if (!has_unsent_entries && peer.state != ProgressState::probe) {
+      return;
+    }
     const std::optional<Term> prev_term = state.log.term_at(previous_index(peer.next));
     if (!prev_term) {
       offer_snapshot(state, peer);
@@ -77,7 +87,9 @@ void send_appends(CoreState& state, Progress& peer) {
 //     notice carries the highest index that is both committed and acknowledged. Nothing is sent if that index
 //     was sent before.
 void send_commit_notice(CoreState& state, Progress& peer) {
-  if (state.may_defer_commit_notice) return;
+  if (state.may_defer_commit_notice) {
+    return;
+  }
   const Index sent = previous_index(peer.next);
   if (peer.state == ProgressState::replicate && peer.match < std::min(state.commit, sent) &&
       std::min(state.commit, sent) > peer.sent_commit) {
@@ -85,7 +97,9 @@ void send_commit_notice(CoreState& state, Progress& peer) {
     return;
   }
   const Index commit = std::min(state.commit, peer.match);
-  if (commit <= peer.sent_commit) return;
+  if (commit <= peer.sent_commit) {
+    return;
+  }
   peer.sent_commit = commit;
   state.send(peer.member, HeartbeatRequest{.commit = commit, .round = 0});
 }
@@ -106,9 +120,13 @@ void send_empty_append(CoreState& state, Progress& peer) {
 std::optional<Index> needed_after_snapshot(const CoreState& state) {
   std::optional<Index> needed;
   const Leader* leader = state.as_leader();
-  if (leader == nullptr) return needed;
+  if (leader == nullptr) {
+    return needed;
+  }
   for (const Progress& peer : leader->peers) {
-    if (peer.state != ProgressState::snapshot || !is_recently_active(state, peer)) continue;
+    if (peer.state != ProgressState::snapshot || !is_recently_active(state, peer)) {
+      continue;
+    }
     needed = std::min(needed.value_or(peer.offered_point), peer.offered_point);
   }
   return needed;
@@ -116,7 +134,9 @@ std::optional<Index> needed_after_snapshot(const CoreState& state) {
 
 void start_heartbeat_round(CoreState& state, Leader& leader) {
   ++leader.round;
-  if (term_has_commit(state, leader)) leader.reads.start_round(leader.round, state.commit);
+  if (term_has_commit(state, leader)) {
+    leader.reads.start_round(leader.round, state.commit);
+  }
   for (Progress& peer : leader.peers) {
     const Index commit = std::min(state.commit, peer.match);
     peer.sent_commit = std::max(peer.sent_commit, commit);
@@ -127,15 +147,21 @@ void start_heartbeat_round(CoreState& state, Leader& leader) {
 
 void replicate(CoreState& state) {
   Leader* leader = state.as_leader();
-  if (leader == nullptr) return;
+  if (leader == nullptr) {
+    return;
+  }
   if (term_has_commit(state, *leader) && leader->reads.wants_round()) {
     start_heartbeat_round(state, *leader);
   }
   for (Progress& peer : leader->peers) {
-    if (peer.state == ProgressState::snapshot) offer_snapshot(state, peer);
+    if (peer.state == ProgressState::snapshot) {
+      offer_snapshot(state, peer);
+    }
     send_appends(state, peer);
     send_commit_notice(state, peer);
-    if (peer.wants_empty_append) send_empty_append(state, peer);
+    if (peer.wants_empty_append) {
+      send_empty_append(state, peer);
+    }
   }
   if (term_has_commit(state, *leader) && leader->reads.wants_round()) {
     start_heartbeat_round(state, *leader);
@@ -144,14 +170,22 @@ void replicate(CoreState& state) {
 
 void send_fetched(CoreState& state, const FetchRequest& request, std::vector<Entry> entries) {
   Leader* leader = state.as_leader();
-  if (leader == nullptr) return;
+  if (leader == nullptr) {
+    return;
+  }
   const auto peer = std::ranges::find(leader->peers, request.peer, &Progress::member);
-  if (peer == leader->peers.end() || !peer->fetching) return;
+  if (peer == leader->peers.end() || !peer->fetching) {
+    return;
+  }
   peer->fetching = false;
-  if (peer->next != request.first || !peer->may_send(state.config.flow)) return;
+  if (peer->next != request.first || !peer->may_send(state.config.flow)) {
+    return;
+  }
   const std::optional<Term> prev_term = state.log.term_at(previous_index(peer->next));
   // The log was compacted while the entries were being read. The next Output offers the peer a snapshot.
-  if (!prev_term) return;
+  if (!prev_term) {
+    return;
+  }
   if (entries.empty()) {
     peer->fetch_not_before = state.now + 1;
     return;

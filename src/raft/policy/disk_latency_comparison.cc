@@ -29,7 +29,9 @@ void DiskLatencyComparison::tick(Core& core, std::uint64_t blocked_ticks) {
     *this = DiskLatencyComparison();
     led_term_ = term;
   }
-  if (!led_term_) return;
+  if (!led_term_) {
+    return;
+  }
 
   const std::uint64_t timeout_ticks = core.config().timing.election_timeout_ticks;
   const Status status = core.status();
@@ -43,7 +45,9 @@ void DiskLatencyComparison::tick(Core& core, std::uint64_t blocked_ticks) {
   // an empty entry that tests how fast the followers' disks are. The leader's write counts as stalled only
   // after half a timeout, so the probe's result can be known by then.
   if (!probe_ && blocked_ticks > 0 && blocked_ticks >= timeout_ticks / 3) {
-    if (const auto index = core.propose_no_op()) probe_ = TimedEntry{*index, now_ticks_};
+    if (const auto index = core.propose_no_op()) {
+      probe_ = TimedEntry{*index, now_ticks_};
+    }
   }
   const auto has_better_disk = [&](const Member& voter) -> std::uint64_t {
     const auto follower = followers_.find(voter);
@@ -55,7 +59,9 @@ void DiskLatencyComparison::tick(Core& core, std::uint64_t blocked_ticks) {
 void DiskLatencyComparison::own_write_completed() {
   probe_.reset();
   are_others_better_ = false;
-  for (auto& [member, disk] : followers_) disk.probe_stored_tick.reset();
+  for (auto& [member, disk] : followers_) {
+    disk.probe_stored_tick.reset();
+  }
 }
 
 void DiskLatencyComparison::measure(FollowerDisk& disk, const PeerStatus& peer, Index last,
@@ -66,8 +72,12 @@ void DiskLatencyComparison::measure(FollowerDisk& disk, const PeerStatus& peer, 
     disk.probe_stored_tick.reset();
     return;
   }
-  if (probe_ && !disk.probe_stored_tick && peer.match >= probe_->index) disk.probe_stored_tick = now_ticks_;
-  if (now_ticks_ - disk.slowest_at_tick > kSlowWriteMemoryTimeouts * timeout_ticks) disk.slowest_ticks = 0;
+  if (probe_ && !disk.probe_stored_tick && peer.match >= probe_->index) {
+    disk.probe_stored_tick = now_ticks_;
+  }
+  if (now_ticks_ - disk.slowest_at_tick > kSlowWriteMemoryTimeouts * timeout_ticks) {
+    disk.slowest_ticks = 0;
+  }
   if (disk.sample && peer.match >= disk.sample->index) {
     const std::uint64_t took_ticks = now_ticks_ - disk.sample->sent_tick;
     if (took_ticks >= disk.slowest_ticks) {
@@ -76,7 +86,9 @@ void DiskLatencyComparison::measure(FollowerDisk& disk, const PeerStatus& peer, 
     }
     disk.sample.reset();
   }
-  if (!disk.sample && peer.match < last) disk.sample = TimedEntry{last, now_ticks_};
+  if (!disk.sample && peer.match < last) {
+    disk.sample = TimedEntry{last, now_ticks_};
+  }
 }
 
 // Returns true if the follower's disk counts as better than the leader's blocked disk. The follower must have
@@ -88,7 +100,9 @@ void DiskLatencyComparison::measure(FollowerDisk& disk, const PeerStatus& peer, 
 // Neither wait exceeds kMaxDelayTimeouts election timeouts.
 bool DiskLatencyComparison::is_better(const FollowerDisk& disk, std::uint64_t blocked_ticks,
                                       std::uint64_t timeout_ticks) const {
-  if (!probe_ || !disk.probe_stored_tick) return false;
+  if (!probe_ || !disk.probe_stored_tick) {
+    return false;
+  }
   const std::uint64_t max_delay_ticks = kMaxDelayTimeouts * timeout_ticks;
   const std::uint64_t probe_ticks = *disk.probe_stored_tick - probe_->sent_tick;
   const std::uint64_t lead_ticks = now_ticks_ - *disk.probe_stored_tick;

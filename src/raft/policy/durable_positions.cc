@@ -12,7 +12,9 @@ DurablePositions::DurablePositions(const Member& self, const std::vector<Durable
 }
 
 void DurablePositions::raise(const Member& member, const TermAndIndex& position) {
-  if (position.index.is_none()) return;
+  if (position.index.is_none()) {
+    return;
+  }
   TermAndIndex& known = positions_[member];
   known = std::max(known, position);
 }
@@ -22,13 +24,19 @@ void DurablePositions::look(const Core& core) {
   std::erase_if(positions_, [&](const auto& position) {
     return position.first != self_ && std::ranges::find(members, position.first) == members.end();
   });
-  if (core.role() != Role::leader) return;
+  if (core.role() != Role::leader) {
+    return;
+  }
   raise(self_, {core.term(), core.stored_index()});
-  for (const PeerStatus& peer : core.status().peers) raise(peer.member, {core.term(), peer.match});
+  for (const PeerStatus& peer : core.status().peers) {
+    raise(peer.member, {core.term(), peer.match});
+  }
 }
 
 void DurablePositions::hear(const std::vector<DurablePosition>& known) {
-  for (const DurablePosition& position : known) raise(position.member, {position.term, position.index});
+  for (const DurablePosition& position : known) {
+    raise(position.member, {position.term, position.index});
+  }
 }
 
 bool DurablePositions::has_lost(const Member& member, Term term, Index last) const {

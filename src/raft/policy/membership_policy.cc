@@ -31,7 +31,9 @@ bool is_incoming_voter(const Configuration& configuration, const Member& member)
 // Returns the member with this id, whatever its incarnation.
 std::optional<Member> find_member(const Configuration& configuration, NodeId id) {
   for (const Member& member : all_members(configuration)) {
-    if (member.id == id) return member;
+    if (member.id == id) {
+      return member;
+    }
   }
   return std::nullopt;
 }
@@ -65,9 +67,15 @@ std::size_t tolerable_failures(const Status& status, const std::vector<Member>& 
 
 // Returns the reason why this node cannot start a membership change now, or nullopt if it can.
 std::optional<PolicyError> check_preconditions(const Status& status) {
-  if (status.role != Role::leader || status.is_transferring) return PolicyError::not_leader;
-  if (!status.lease_holds || !status.term_has_commit) return PolicyError::cannot_commit;
-  if (status.change_under_way) return PolicyError::change_under_way;
+  if (status.role != Role::leader || status.is_transferring) {
+    return PolicyError::not_leader;
+  }
+  if (!status.lease_holds || !status.term_has_commit) {
+    return PolicyError::cannot_commit;
+  }
+  if (status.change_under_way) {
+    return PolicyError::change_under_way;
+  }
   return std::nullopt;
 }
 
@@ -83,12 +91,16 @@ Configuration without_member(const Configuration& current, const Member& member)
 // Returns the decision to change to `next`. Refuses if the voters change and no majority of the new voters is
 // healthy.
 PolicyResult change_to(const Status& status, Configuration next) {
-  if (next.voters.empty()) return refuse(PolicyError::only_voter);
+  if (next.voters.empty()) {
+    return refuse(PolicyError::only_voter);
+  }
   if (next.voters != status.configuration.voters &&
       !has_majority(count_healthy(status, next.voters), next.voters.size())) {
     std::vector<NodeId> missing;
     for (const Member& voter : next.voters) {
-      if (!is_healthy(status, voter)) missing.push_back(voter.id);
+      if (!is_healthy(status, voter)) {
+        missing.push_back(voter.id);
+      }
     }
     return refuse(PolicyError::loses_majority, std::move(missing));
   }
@@ -97,11 +109,19 @@ PolicyResult change_to(const Status& status, Configuration next) {
 
 std::optional<PolicyError> reason_cannot_lead(const Status& status, const Candidacies& candidacies,
                                               const Member& member) {
-  if (!is_incoming_voter(status.configuration, member)) return PolicyError::not_a_voter;
+  if (!is_incoming_voter(status.configuration, member)) {
+    return PolicyError::not_a_voter;
+  }
   const PeerStatus* peer = find_peer(status, member);
-  if (peer == nullptr || !peer->recently_active) return PolicyError::silent;
-  if (!peer->is_caught_up) return PolicyError::behind;
-  if (!is_fit(candidacies, member.id) || !is_sound(candidacies, member.id)) return PolicyError::not_fit;
+  if (peer == nullptr || !peer->recently_active) {
+    return PolicyError::silent;
+  }
+  if (!peer->is_caught_up) {
+    return PolicyError::behind;
+  }
+  if (!is_fit(candidacies, member.id) || !is_sound(candidacies, member.id)) {
+    return PolicyError::not_fit;
+  }
   return std::nullopt;
 }
 
@@ -114,8 +134,12 @@ const PeerStatus* best_candidate(const Status& status, const Candidacies& candid
     return std::pair(priority_of(candidacies, peer.member.id), peer.match);
   };
   for (const PeerStatus& peer : status.peers) {
-    if (reason_cannot_lead(status, candidacies, peer.member) || !may_lead(peer)) continue;
-    if (best == nullptr || rank(*best) < rank(peer)) best = &peer;
+    if (reason_cannot_lead(status, candidacies, peer.member) || !may_lead(peer)) {
+      continue;
+    }
+    if (best == nullptr || rank(*best) < rank(peer)) {
+      best = &peer;
+    }
   }
   return best;
 }
@@ -136,15 +160,23 @@ std::optional<Decision> MembershipPolicy::tick(const Core& core, const Candidaci
   observe_peers(status, candidacies);
   count_inactive_ticks(core, status);
   track_failed_handover(status);
-  if (!is_fit(candidacies, core.config().self.id)) return abdicate(core, candidacies);
+  if (!is_fit(candidacies, core.config().self.id)) {
+    return abdicate(core, candidacies);
+  }
   step_down_.end();
-  if (check_preconditions(status)) return std::nullopt;
-  if (auto decision = decide_membership_change(status)) return decision;
+  if (check_preconditions(status)) {
+    return std::nullopt;
+  }
+  if (auto decision = decide_membership_change(status)) {
+    return decision;
+  }
   return decide_handover(status, candidacies);
 }
 
 std::optional<Decision> MembershipPolicy::abdicate(const Core& core, const Candidacies& candidacies) {
-  if (core.role() != Role::leader) return std::nullopt;
+  if (core.role() != Role::leader) {
+    return std::nullopt;
+  }
   const auto rank = [&](const PeerStatus& peer) {
     return std::tuple(is_fit(candidacies, peer.member.id), is_sound(candidacies, peer.member.id),
                       peer.is_caught_up, priority_of(candidacies, peer.member.id), peer.match);
@@ -152,7 +184,9 @@ std::optional<Decision> MembershipPolicy::abdicate(const Core& core, const Candi
   const auto next = step_down_.next(
       core.status(), now_, core.config().timing.election_timeout_ticks,
       [&](const PeerStatus& one, const PeerStatus& other) { return rank(one) > rank(other); });
-  if (!next) return std::nullopt;
+  if (!next) {
+    return std::nullopt;
+  }
   return *next ? Decision(HandOver{.to = **next}) : StepDown{};
 }
 
@@ -162,10 +196,14 @@ std::optional<Decision> MembershipPolicy::abdicate(const Core& core, const Candi
 // `forgiven_ticks`. Every node keeps these counts, because any node may become the leader that needs them.
 void MembershipPolicy::track_leader(const Core& core) {
   const std::optional<Member> leader = core.leader();
-  if (!leader || (tenure_ && tenure_->term == core.term())) return;
+  if (!leader || (tenure_ && tenure_->term == core.term())) {
+    return;
+  }
   if (tenure_) {
     std::uint32_t& lost = histories_[tenure_->leader.id].leaderships_lost;
-    if (now_ - tenure_->since >= limits_.forgiven_ticks) lost = 0;
+    if (now_ - tenure_->since >= limits_.forgiven_ticks) {
+      lost = 0;
+    }
     ++lost;
   }
   tenure_ = Tenure{.leader = *leader, .term = core.term(), .since = now_};
@@ -186,13 +224,17 @@ void MembershipPolicy::observe_peers(const Status& status, const Candidacies& ca
     PeerHealth& health =
         peer_health_.try_emplace(peer.member, PeerHealth{.last_active_tick = now_, .is_new = is_new})
             .first->second;
-    if (peer.recently_active) health.last_active_tick = now_;
+    if (peer.recently_active) {
+      health.last_active_tick = now_;
+    }
     if (!is_healthy(status, peer.member) || !is_fit(candidacies, peer.member.id)) {
       health.healthy_since.reset();
     } else if (!health.healthy_since) {
       health.healthy_since = now_;
     }
-    if (is_incoming_voter(status.configuration, peer.member)) health.is_new = false;
+    if (is_incoming_voter(status.configuration, peer.member)) {
+      health.is_new = false;
+    }
   }
 }
 
@@ -222,7 +264,9 @@ void MembershipPolicy::count_inactive_ticks(const Core& core, const Status& stat
 // as a lost leadership of the target, which lengthens the wait before the next handover to that target.
 // Attempts should be rare, because each one briefly blocks proposals.
 void MembershipPolicy::track_failed_handover(const Status& status) {
-  if (!handover_target_ || status.is_transferring) return;
+  if (!handover_target_ || status.is_transferring) {
+    return;
+  }
   ++histories_[handover_target_->id].leaderships_lost;
   if (const auto health = peer_health_.find(*handover_target_);
       health != peer_health_.end() && health->second.healthy_since) {
@@ -271,8 +315,12 @@ MembershipPolicy::NodeHistory MembershipPolicy::history_of(NodeId id) const {
 bool MembershipPolicy::may_promote(const Status& status, const Member& learner) const {
   const auto health = peer_health_.find(learner);
   const PeerStatus* peer = find_peer(status, learner);
-  if (health == peer_health_.end() || peer == nullptr) return false;
-  if (health->second.is_new) return was_healthy_for(learner, limits_.settled_ticks);
+  if (health == peer_health_.end() || peer == nullptr) {
+    return false;
+  }
+  if (health->second.is_new) {
+    return was_healthy_for(learner, limits_.settled_ticks);
+  }
   // A former voter that is not eligible to lead may still be promoted, but only if it has stored all
   // committed entries, which shows that its disk works.
   return was_healthy_for(learner, 0) || (is_healthy(status, learner) && peer->match >= status.commit);
@@ -283,7 +331,9 @@ std::vector<Member> MembershipPolicy::learners_to_promote(const Status& status) 
   std::erase_if(promoted, [&](const Member& learner) { return !may_promote(status, learner); });
   // Two voters tolerate no failure: losing either one stops the cluster. So a second node stays a learner
   // until a third is ready.
-  if (status.configuration.voters.size() == 1 && promoted.size() == 1) promoted.clear();
+  if (status.configuration.voters.size() == 1 && promoted.size() == 1) {
+    promoted.clear();
+  }
   return promoted;
 }
 
@@ -300,9 +350,13 @@ std::vector<Member> MembershipPolicy::voters_to_demote(const Status& status, std
   }
   std::ranges::sort(inactive);  // The voter that has been inactive for longest comes first.
   std::size_t count = inactive.size();
-  while (count > 0 && (voter_count < limits_.min_voters + count || (voter_count - count) % 2 == 0)) --count;
+  while (count > 0 && (voter_count < limits_.min_voters + count || (voter_count - count) % 2 == 0)) {
+    --count;
+  }
   std::vector<Member> demoted;
-  for (std::size_t i = 0; i < count; ++i) demoted.push_back(inactive[i].second);
+  for (std::size_t i = 0; i < count; ++i) {
+    demoted.push_back(inactive[i].second);
+  }
   return demoted;
 }
 
@@ -310,7 +364,9 @@ std::optional<Decision> MembershipPolicy::decide_membership_change(const Status&
   const std::vector<Member> promoted = learners_to_promote(status);
   const std::vector<Member> demoted =
       voters_to_demote(status, status.configuration.voters.size() + promoted.size());
-  if (promoted.empty() && demoted.empty()) return std::nullopt;
+  if (promoted.empty() && demoted.empty()) {
+    return std::nullopt;
+  }
   Configuration next = status.configuration;
   next.leaves_joint_by_itself = true;
   for (const Member& learner : promoted) {
@@ -322,7 +378,9 @@ std::optional<Decision> MembershipPolicy::decide_membership_change(const Status&
     insert(next.learners, voter);
   }
   const PolicyResult result = change_to(status, std::move(next));
-  if (!result) return std::nullopt;
+  if (!result) {
+    return std::nullopt;
+  }
   return *result;
 }
 
@@ -339,14 +397,18 @@ std::optional<Decision> MembershipPolicy::decide_handover(const Status& status,
   const PeerStatus* best = nullptr;
   if (!is_sound(candidacies, status.leader->id)) {
     best = best_candidate(status, candidacies, [&](const PeerStatus& peer) {
-      if (!says_it_is_sound(candidacies, peer.member.id)) return false;
+      if (!says_it_is_sound(candidacies, peer.member.id)) {
+        return false;
+      }
       const std::uint32_t lost = history_of(peer.member.id).leaderships_lost;
       return lost == 0 || was_healthy_for(peer.member, with_backoff(limits_.settled_ticks, lost));
     });
   } else if (!status.leads_by_order) {
     best = find_higher_priority(status, candidacies);
   }
-  if (best == nullptr) return std::nullopt;
+  if (best == nullptr) {
+    return std::nullopt;
+  }
   handover_target_ = best->member;
   return HandOver{.to = best->member};
 }
@@ -365,9 +427,15 @@ const PeerStatus* MembershipPolicy::find_higher_priority(const Status& status,
 
 PolicyResult MembershipPolicy::take_in(const Core& core, const Member& applicant) const {
   const Status status = core.status();
-  if (status.role != Role::leader) return refuse(PolicyError::not_leader);
-  if (is_member(status.configuration, applicant)) return std::nullopt;
-  if (const auto error = check_preconditions(status)) return refuse(*error);
+  if (status.role != Role::leader) {
+    return refuse(PolicyError::not_leader);
+  }
+  if (is_member(status.configuration, applicant)) {
+    return std::nullopt;
+  }
+  if (const auto error = check_preconditions(status)) {
+    return refuse(*error);
+  }
   Configuration next = status.configuration;
   if (const auto known = find_member(status.configuration, applicant.id)) {
     const auto health = peer_health_.find(*known);
@@ -392,10 +460,16 @@ PolicyResult MembershipPolicy::add(const Core& core, const Member& added) const 
 
 PolicyResult MembershipPolicy::remove(const Core& core, NodeId id, bool force) const {
   const Status status = core.status();
-  if (const auto error = check_preconditions(status)) return refuse(*error);
+  if (const auto error = check_preconditions(status)) {
+    return refuse(*error);
+  }
   const auto known = find_member(status.configuration, id);
-  if (!known) return refuse(PolicyError::not_member);
-  if (is_any_voters_health_unknown(core, status)) return refuse(PolicyError::cannot_commit);
+  if (!known) {
+    return refuse(PolicyError::not_member);
+  }
+  if (is_any_voters_health_unknown(core, status)) {
+    return refuse(PolicyError::cannot_commit);
+  }
   Configuration next = without_member(status.configuration, *known);
   PolicyResult result = change_to(status, next);
   if (result && !force && tolerable_failures(status, next.voters) == 0 &&
@@ -407,15 +481,23 @@ PolicyResult MembershipPolicy::remove(const Core& core, NodeId id, bool force) c
 
 PolicyResult MembershipPolicy::replace(const Core& core, NodeId id) const {
   const Status status = core.status();
-  if (const auto error = check_preconditions(status)) return refuse(*error);
+  if (const auto error = check_preconditions(status)) {
+    return refuse(*error);
+  }
   const auto known = find_member(status.configuration, id);
-  if (!known) return refuse(PolicyError::not_member);
+  if (!known) {
+    return refuse(PolicyError::not_member);
+  }
   const PeerStatus* peer = find_peer(status, *known);
   if (is_any_voters_health_unknown(core, status) || (peer != nullptr && is_health_unknown(core, *peer))) {
     return refuse(PolicyError::cannot_commit);
   }
-  if (peer == nullptr || peer->recently_active) return refuse(PolicyError::still_alive);
-  if (!is_incoming_voter(status.configuration, *known)) return std::nullopt;
+  if (peer == nullptr || peer->recently_active) {
+    return refuse(PolicyError::still_alive);
+  }
+  if (!is_incoming_voter(status.configuration, *known)) {
+    return std::nullopt;
+  }
   Configuration next = without_member(status.configuration, *known);
   insert(next.learners, *known);
   return change_to(status, std::move(next));
@@ -435,12 +517,18 @@ PolicyResult MembershipPolicy::transfer(const Core& core, const Candidacies& can
     return HandOver{.to = best->member, .by_order = true};
   }
   const auto known = find_member(status.configuration, to);
-  if (!known) return refuse(PolicyError::not_member);
-  if (status.leader == known) return std::nullopt;
+  if (!known) {
+    return refuse(PolicyError::not_member);
+  }
+  if (status.leader == known) {
+    return std::nullopt;
+  }
   if (const PeerStatus* peer = find_peer(status, *known); peer != nullptr && is_health_unknown(core, *peer)) {
     return refuse(PolicyError::cannot_commit);
   }
-  if (const auto error = reason_cannot_lead(status, candidacies, *known)) return refuse(*error);
+  if (const auto error = reason_cannot_lead(status, candidacies, *known)) {
+    return refuse(*error);
+  }
   return HandOver{.to = *known, .by_order = true};
 }
 

@@ -28,7 +28,9 @@ std::optional<std::optional<Member>> StepDownProcedure::next(const Status& statu
   // Wait for exactly `timeout_ticks`, so that the next handover begins in the same tick in which the core
   // abandons the previous one. The core accepts no proposals during a handover. In a pause between two
   // handovers it would accept the waiting proposals, although this node is trying to stop leading.
-  if (!tried_.empty() && now_ticks - last_attempt_tick_ < timeout_ticks) return std::nullopt;
+  if (!tried_.empty() && now_ticks - last_attempt_tick_ < timeout_ticks) {
+    return std::nullopt;
+  }
   last_attempt_tick_ = now_ticks;
   const std::vector<PeerStatus> voters = active_voters(status);
   std::vector<PeerStatus> untried = voters;
@@ -42,7 +44,9 @@ std::optional<std::optional<Member>> StepDownProcedure::next(const Status& statu
       return std::optional<Member>();
     }
   }
-  if (tried_.empty()) peers_at_round_start_ = voters;
+  if (tried_.empty()) {
+    peers_at_round_start_ = voters;
+  }
   const Member best = std::ranges::max_element(untried, [&](const PeerStatus& a, const PeerStatus& b) {
                         return is_better(b, a);
                       })->member;

@@ -35,70 +35,110 @@ class FaultyFileSystem::Handle final : public RandomAccessFile {
 
   DiskResult<void> write_at(std::uint64_t offset_bytes, std::string_view bytes) override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (generation_ != disk_.generation_) return failed("write", path_, EBADF);
-    if (const auto error = disk_.write(inode_, offset_bytes, bytes)) return failed("write", path_, *error);
+    if (generation_ != disk_.generation_) {
+      return failed("write", path_, EBADF);
+    }
+    if (const auto error = disk_.write(inode_, offset_bytes, bytes)) {
+      return failed("write", path_, *error);
+    }
     return {};
   }
 
   DiskResult<std::string> read_at(std::uint64_t offset_bytes, std::size_t size_bytes) override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (generation_ != disk_.generation_) return failed("read", path_, EBADF);
-    if (const auto error = disk_.begin_operation()) return failed("read", path_, *error);
+    if (generation_ != disk_.generation_) {
+      return failed("read", path_, EBADF);
+    }
+    if (const auto error = disk_.begin_operation()) {
+      return failed("read", path_, *error);
+    }
     const std::string& content = disk_.inodes_.at(inode_).cached;
-    if (offset_bytes >= content.size()) return std::string();
+    if (offset_bytes >= content.size()) {
+      return std::string();
+    }
     return content.substr(offset_bytes, size_bytes);
   }
 
   DiskResult<std::size_t> read_into(std::uint64_t offset_bytes, std::span<char> to) override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (generation_ != disk_.generation_) return failed("read", path_, EBADF);
-    if (const auto error = disk_.begin_operation()) return failed("read", path_, *error);
+    if (generation_ != disk_.generation_) {
+      return failed("read", path_, EBADF);
+    }
+    if (const auto error = disk_.begin_operation()) {
+      return failed("read", path_, *error);
+    }
     const std::string& content = disk_.inodes_.at(inode_).cached;
-    if (offset_bytes >= content.size()) return 0;
+    if (offset_bytes >= content.size()) {
+      return 0;
+    }
     return content.copy(to.data(), to.size(), offset_bytes);
   }
 
   DiskResult<void> truncate(std::uint64_t size_bytes) override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (generation_ != disk_.generation_) return failed("truncate", path_, EBADF);
-    if (const auto error = disk_.begin_operation()) return failed("truncate", path_, *error);
+    if (generation_ != disk_.generation_) {
+      return failed("truncate", path_, EBADF);
+    }
+    if (const auto error = disk_.begin_operation()) {
+      return failed("truncate", path_, *error);
+    }
     Inode& inode = disk_.inodes_.at(inode_);
-    if (size_bytes >= inode.cached.size()) return {};
+    if (size_bytes >= inode.cached.size()) {
+      return {};
+    }
     // The new length becomes durable only with the next sync, so the old data may reappear after a power
     // failure.
     inode.cached.resize(size_bytes);
     const std::uint64_t sectors = (size_bytes + kSectorBytes - 1) / kSectorBytes;
-    if (inode.dirty.size() > sectors) inode.dirty.resize(sectors);
+    if (inode.dirty.size() > sectors) {
+      inode.dirty.resize(sectors);
+    }
     std::erase_if(inode.older, [sectors](const OldSector& old) { return old.sector >= sectors; });
     return {};
   }
 
   DiskResult<std::uint64_t> size_bytes() override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (generation_ != disk_.generation_) return failed("stat", path_, EBADF);
-    if (const auto error = disk_.begin_operation()) return failed("stat", path_, *error);
+    if (generation_ != disk_.generation_) {
+      return failed("stat", path_, EBADF);
+    }
+    if (const auto error = disk_.begin_operation()) {
+      return failed("stat", path_, *error);
+    }
     return disk_.inodes_.at(inode_).cached.size();
   }
 
   void fail_next_sync() override {
-    if (generation_ == disk_.generation_) disk_.fail_next_sync();
+    if (generation_ == disk_.generation_) {
+      disk_.fail_next_sync();
+    }
   }
 
   DiskResult<void> sync_data() override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (generation_ != disk_.generation_) return failed("fdatasync", path_, EBADF);
-    if (const auto error = disk_.sync(inode_)) return failed("fdatasync", path_, *error);
+    if (generation_ != disk_.generation_) {
+      return failed("fdatasync", path_, EBADF);
+    }
+    if (const auto error = disk_.sync(inode_)) {
+      return failed("fdatasync", path_, *error);
+    }
     return {};
   }
 
   DiskResult<bool> sync_file_system() override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (generation_ != disk_.generation_) return failed("syncfs", path_, EBADF);
+    if (generation_ != disk_.generation_) {
+      return failed("syncfs", path_, EBADF);
+    }
     for (const auto& [id, inode] : disk_.inodes_) {
       const auto error = inode.dirty.empty() ? std::nullopt : disk_.sync(id);
-      if (error) return failed("syncfs", path_, *error);
+      if (error) {
+        return failed("syncfs", path_, *error);
+      }
     }
-    if (const auto error = disk_.begin_operation()) return failed("syncfs", path_, *error);
+    if (const auto error = disk_.begin_operation()) {
+      return failed("syncfs", path_, *error);
+    }
     if (!disk_.lies_) {
       for (const NameChange& change : std::exchange(disk_.pending_names_, {})) {
         FaultyFileSystem::apply(disk_.durable_names_, change);
@@ -123,7 +163,9 @@ class FaultyFileSystem::Lock final : public wal::FolderLock {
   Lock& operator=(const Lock&) = delete;
   ~Lock() override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (generation_ == disk_.generation_) disk_.locked_.erase(folder_);
+    if (generation_ == disk_.generation_) {
+      disk_.locked_.erase(folder_);
+    }
   }
 
  private:
@@ -210,7 +252,9 @@ void FaultyFileSystem::crash() {
   });
   cached_names_ = durable_names_;
   std::set<InodeId> linked;
-  for (const auto& [name, inode] : cached_names_) linked.insert(inode);
+  for (const auto& [name, inode] : cached_names_) {
+    linked.insert(inode);
+  }
   std::erase_if(inodes_, [&](const auto& inode) { return !linked.contains(inode.first); });
   for (auto& [id, inode] : inodes_) {
     lose_unsynced(inode);
@@ -236,7 +280,9 @@ std::uint64_t FaultyFileSystem::times_full() const {
 std::vector<std::string> FaultyFileSystem::files() const {
   const std::scoped_lock lock(mutex_);
   std::vector<std::string> paths;
-  for (const auto& [path, inode] : cached_names_) paths.push_back(path);
+  for (const auto& [path, inode] : cached_names_) {
+    paths.push_back(path);
+  }
   return paths;
 }
 
@@ -269,17 +315,27 @@ void FaultyFileSystem::remove_durably(const std::string& path) {
 
 DiskResult<std::unique_ptr<wal::FolderLock>> FaultyFileSystem::lock_folder(const std::string& path) {
   const std::scoped_lock lock(mutex_);
-  if (const auto error = begin_operation()) return failed("lock", path, *error);
-  if (!locked_.insert(path).second) return failed("lock", path, EWOULDBLOCK);
+  if (const auto error = begin_operation()) {
+    return failed("lock", path, *error);
+  }
+  if (!locked_.insert(path).second) {
+    return failed("lock", path, EWOULDBLOCK);
+  }
   return std::make_unique<Lock>(*this, path);
 }
 
 DiskResult<std::unique_ptr<wal::File>> FaultyFileSystem::create(const std::string& path) {
   const std::scoped_lock lock(mutex_);
-  if (const auto error = begin_operation()) return failed("create", path, *error);
-  if (cached_names_.contains(path)) return failed("create", path, EEXIST);
+  if (const auto error = begin_operation()) {
+    return failed("create", path, *error);
+  }
+  if (cached_names_.contains(path)) {
+    return failed("create", path, EEXIST);
+  }
   const std::string folder = folder_of(path);
-  if (folder != "." && !cached_folders_.contains(folder)) return failed("create", path, ENOENT);
+  if (folder != "." && !cached_folders_.contains(folder)) {
+    return failed("create", path, ENOENT);
+  }
   const InodeId id = next_inode_++;
   inodes_.emplace(id, Inode{});
   change_names({.folder = folder, .bound = path, .inode = id});
@@ -288,21 +344,30 @@ DiskResult<std::unique_ptr<wal::File>> FaultyFileSystem::create(const std::strin
 
 DiskResult<std::unique_ptr<wal::File>> FaultyFileSystem::open(const std::string& path) {
   const std::scoped_lock lock(mutex_);
-  if (const auto error = begin_operation()) return failed("open", path, *error);
+  if (const auto error = begin_operation()) {
+    return failed("open", path, *error);
+  }
   const auto found = cached_names_.find(path);
-  if (found == cached_names_.end()) return failed("open", path, ENOENT);
+  if (found == cached_names_.end()) {
+    return failed("open", path, ENOENT);
+  }
   return std::make_unique<Handle>(*this, found->second, path);
 }
 
 DiskResult<std::unique_ptr<RandomAccessFile>> FaultyFileSystem::open_random_access(const std::string& path,
                                                                                    bool may_create) {
   const std::scoped_lock lock(mutex_);
-  if (const auto error = begin_operation()) return failed("open", path, *error);
+  if (const auto error = begin_operation()) {
+    return failed("open", path, *error);
+  }
   const auto found = cached_names_.find(path);
-  if (found != cached_names_.end()) return std::make_unique<Handle>(*this, found->second, path);
+  if (found != cached_names_.end()) {
+    return std::make_unique<Handle>(*this, found->second, path);
+  }
   const std::string folder = folder_of(path);
-  if (!may_create || (folder != "." && !cached_folders_.contains(folder)))
+  if (!may_create || (folder != "." && !cached_folders_.contains(folder))) {
     return failed("open", path, ENOENT);
+  }
   const InodeId id = next_inode_++;
   inodes_.emplace(id, Inode{});
   change_names({.folder = folder, .bound = path, .inode = id});
@@ -316,48 +381,70 @@ bool FaultyFileSystem::has_file(const std::string& path) const {
 
 DiskResult<void> FaultyFileSystem::rename(const std::string& from, const std::string& to) {
   const std::scoped_lock lock(mutex_);
-  if (const auto error = begin_operation()) return failed("rename", from, *error);
+  if (const auto error = begin_operation()) {
+    return failed("rename", from, *error);
+  }
   const auto found = cached_names_.find(from);
-  if (found == cached_names_.end()) return failed("rename", from, ENOENT);
+  if (found == cached_names_.end()) {
+    return failed("rename", from, ENOENT);
+  }
   change_names({.folder = folder_of(from), .erased = from, .bound = to, .inode = found->second});
   return {};
 }
 
 DiskResult<void> FaultyFileSystem::remove(const std::string& path) {
   const std::scoped_lock lock(mutex_);
-  if (const auto error = begin_operation()) return failed("remove", path, *error);
-  if (!cached_names_.contains(path)) return failed("remove", path, ENOENT);
+  if (const auto error = begin_operation()) {
+    return failed("remove", path, *error);
+  }
+  if (!cached_names_.contains(path)) {
+    return failed("remove", path, ENOENT);
+  }
   change_names({.folder = folder_of(path), .erased = path});
   return {};
 }
 
 DiskResult<void> FaultyFileSystem::make_folder(const std::string& path) {
   const std::scoped_lock lock(mutex_);
-  if (const auto error = begin_operation()) return failed("make folder", path, *error);
+  if (const auto error = begin_operation()) {
+    return failed("make folder", path, *error);
+  }
   const std::string parent = folder_of(path);
-  if (parent != "." && !cached_folders_.contains(parent)) return failed("make folder", path, ENOENT);
+  if (parent != "." && !cached_folders_.contains(parent)) {
+    return failed("make folder", path, ENOENT);
+  }
   cached_folders_.insert(path);
   return {};
 }
 
 DiskResult<void> FaultyFileSystem::sync_folder(const std::string& path) {
   const std::scoped_lock lock(mutex_);
-  if (const auto error = begin_operation()) return failed("sync folder", path, *error);
-  if (lies_) return {};
+  if (const auto error = begin_operation()) {
+    return failed("sync folder", path, *error);
+  }
+  if (lies_) {
+    return {};
+  }
   std::erase_if(pending_names_, [&](const NameChange& change) {
-    if (change.folder != path) return false;
+    if (change.folder != path) {
+      return false;
+    }
     apply(durable_names_, change);
     return true;
   });
   for (const std::string& folder : cached_folders_) {
-    if (folder_of(folder) == path) durable_folders_.insert(folder);
+    if (folder_of(folder) == path) {
+      durable_folders_.insert(folder);
+    }
   }
   return {};
 }
 
 DiskResult<std::vector<std::string>> FaultyFileSystem::list(const std::string& path) {
   const std::scoped_lock lock(mutex_);
-  if (const auto error = begin_operation()) return failed("list", path, *error);
+  if (const auto error = begin_operation()) {
+    return failed("list", path, *error);
+  }
   std::vector<std::string> names;
   // Scan only the names that begin with the folder's path. The names in the folder "." have no such prefix,
   // so for that folder all names are scanned.
@@ -365,30 +452,44 @@ DiskResult<std::vector<std::string>> FaultyFileSystem::list(const std::string& p
   for (auto at = cached_names_.lower_bound(prefix);
        at != cached_names_.end() && at->first.starts_with(prefix); ++at) {
     const std::string& name = at->first;
-    if (folder_of(name) == path) names.push_back(name.substr(name.find_last_of('/') + 1));
+    if (folder_of(name) == path) {
+      names.push_back(name.substr(name.find_last_of('/') + 1));
+    }
   }
   return names;
 }
 
 DiskResult<wal::DiskSpace> FaultyFileSystem::disk_space(const std::string& /*path*/) {
   const std::scoped_lock lock(mutex_);
-  if (capacity_bytes_ == UINT64_MAX) return wal::DiskSpace{};
+  if (capacity_bytes_ == UINT64_MAX) {
+    return wal::DiskSpace{};
+  }
   const std::uint64_t used = used_bytes();
-  if (used >= capacity_bytes_) ++times_full_;
+  if (used >= capacity_bytes_) {
+    ++times_full_;
+  }
   return wal::DiskSpace{.free_bytes = capacity_bytes_ > used ? capacity_bytes_ - used : 0,
                         .size_bytes = capacity_bytes_};
 }
 
 std::optional<int> FaultyFileSystem::begin_operation() {
   const std::uint64_t number = operations_++;
-  if (power_is_off_ || process_is_gone_) return EIO;
+  if (power_is_off_ || process_is_gone_) {
+    return EIO;
+  }
   const auto fault = faults_.find(number);
-  if (fault == faults_.end()) return std::nullopt;
+  if (fault == faults_.end()) {
+    return std::nullopt;
+  }
   const DiskFault kind = fault->second;
   faults_.erase(fault);
   has_injected_ = true;
-  if (kind == DiskFault::power_fails) power_is_off_ = true;
-  if (kind == DiskFault::process_ends) process_is_gone_ = true;
+  if (kind == DiskFault::power_fails) {
+    power_is_off_ = true;
+  }
+  if (kind == DiskFault::process_ends) {
+    process_is_gone_ = true;
+  }
   return kind == DiskFault::out_of_space ? ENOSPC : EIO;
 }
 
@@ -398,20 +499,28 @@ void FaultyFileSystem::change_names(NameChange change) {
 }
 
 void FaultyFileSystem::apply(Names& names, const NameChange& change) {
-  if (!change.erased.empty()) names.erase(change.erased);
-  if (!change.bound.empty()) names[change.bound] = change.inode;
+  if (!change.erased.empty()) {
+    names.erase(change.erased);
+  }
+  if (!change.bound.empty()) {
+    names[change.bound] = change.inode;
+  }
 }
 
 std::uint64_t FaultyFileSystem::used_bytes() const {
   std::uint64_t bytes = 0;
-  for (const auto& [path, inode] : cached_names_) bytes += inodes_.at(inode).cached.size();
+  for (const auto& [path, inode] : cached_names_) {
+    bytes += inodes_.at(inode).cached.size();
+  }
   return bytes;
 }
 
 std::optional<int> FaultyFileSystem::write(InodeId id, std::uint64_t offset_bytes, std::string_view bytes) {
   auto error = begin_operation();
   // A write that fails may have been done in part.
-  if (error) bytes = bytes.substr(0, bytes.empty() ? 0 : random_() % bytes.size());
+  if (error) {
+    bytes = bytes.substr(0, bytes.empty() ? 0 : random_() % bytes.size());
+  }
   Inode& inode = inodes_.at(id);
   const std::uint64_t end = offset_bytes + bytes.size();
   if (end > inode.cached.size() && capacity_bytes_ != UINT64_MAX) {
@@ -420,21 +529,28 @@ std::optional<int> FaultyFileSystem::write(InodeId id, std::uint64_t offset_byte
     if (end - inode.cached.size() > free_bytes) {
       const std::uint64_t fits = inode.cached.size() + free_bytes;
       bytes = bytes.substr(0, fits > offset_bytes ? fits - offset_bytes : 0);
-      if (!error) error = ENOSPC;
+      if (!error) {
+        error = ENOSPC;
+      }
       ++times_full_;
     }
   }
-  if (bytes.empty()) return error;
+  if (bytes.empty()) {
+    return error;
+  }
   mark_dirty(inode, offset_bytes, offset_bytes + bytes.size());
-  if (inode.cached.size() < offset_bytes + bytes.size())
+  if (inode.cached.size() < offset_bytes + bytes.size()) {
     inode.cached.resize(offset_bytes + bytes.size(), '\0');
+  }
   inode.cached.replace(offset_bytes, bytes.size(), bytes);
   return error;
 }
 
 void FaultyFileSystem::mark_dirty(Inode& inode, std::uint64_t begin, std::uint64_t end) {
   const std::uint64_t sectors = (end + kSectorBytes - 1) / kSectorBytes;
-  if (inode.dirty.size() < sectors) inode.dirty.resize(sectors);
+  if (inode.dirty.size() < sectors) {
+    inode.dirty.resize(sectors);
+  }
   for (std::uint64_t sector = begin / kSectorBytes; sector < sectors; ++sector) {
     if (inode.dirty[sector]) {
       OldSector& old = inode.older.emplace_back();
@@ -457,16 +573,21 @@ std::optional<int> FaultyFileSystem::sync(InodeId id) {
     // A failed sync writes a random part of the data to the disk, and no later sync writes the rest. But if
     // the sync fails because of a simulated kill or power failure, the data stays unsynced: after a kill the
     // kernel still caches it, and after a power failure crash() decides what survives.
-    if (!power_is_off_ && !process_is_gone_) lose_unsynced(inode);
+    if (!power_is_off_ && !process_is_gone_) {
+      lose_unsynced(inode);
+    }
     return error;
   }
   ++syncs_;
-  if (lies_) return std::nullopt;
+  if (lies_) {
+    return std::nullopt;
+  }
   const std::string_view cached = inode.cached;
   inode.durable.resize(cached.size(), '\0');
   for (std::uint64_t sector = 0; sector < inode.dirty.size(); ++sector) {
-    if (inode.dirty[sector])
+    if (inode.dirty[sector]) {
       put_sector(inode.durable, sector, cached.substr(sector * kSectorBytes, kSectorBytes));
+    }
   }
   inode.mark_clean();
   return std::nullopt;
@@ -474,7 +595,9 @@ std::optional<int> FaultyFileSystem::sync(InodeId id) {
 
 void FaultyFileSystem::put_sector(std::string& content, std::uint64_t sector, std::string_view bytes) {
   const std::uint64_t at = sector * kSectorBytes;
-  if (content.size() < at + bytes.size()) content.resize(at + bytes.size(), '\0');
+  if (content.size() < at + bytes.size()) {
+    content.resize(at + bytes.size(), '\0');
+  }
   content.replace(at, bytes.size(), bytes);
 }
 
@@ -485,10 +608,14 @@ void FaultyFileSystem::lose_unsynced(Inode& inode) {
   std::map<std::uint64_t, std::vector<std::string_view>> older;  // By sector, newest version first.
   for (const OldSector& old : std::views::reverse(inode.older)) {
     auto& versions = older[old.sector];
-    if (versions.size() < kMaxVersions - 1) versions.emplace_back(old.bytes.data(), old.size_bytes);
+    if (versions.size() < kMaxVersions - 1) {
+      versions.emplace_back(old.bytes.data(), old.size_bytes);
+    }
   }
   for (std::uint64_t sector = 0; sector < inode.dirty.size(); ++sector) {
-    if (!inode.dirty[sector] || !coin()) continue;
+    if (!inode.dirty[sector] || !coin()) {
+      continue;
+    }
     const auto before = older.find(sector);
     const std::size_t versions = before == older.end() ? 0 : before->second.size();
     const std::size_t version = random_() % (versions + 1);

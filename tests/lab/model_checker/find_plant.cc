@@ -24,7 +24,9 @@ int fail(std::string_view reason) {
 
 int main(int argc, char** argv) {
   const std::vector<std::string_view> arguments(argv + 1, argv + argc);
-  if (arguments.size() != 2) return fail("expected the name of a preset and the name of a property");
+  if (arguments.size() != 2) {
+    return fail("expected the name of a preset and the name of a property");
+  }
   // Only a quick preset is accepted. The regular tests show that the unmodified core passes those presets, so
   // any violation here must come from the planted bug.
   const checker::Preset* preset = checker::find_preset(arguments[0]);
@@ -32,9 +34,13 @@ int main(int argc, char** argv) {
     return fail(fmt::format("no quick preset is named '{}'", arguments[0]));
   }
   const auto report = checker::check(preset->bounds);
-  if (!report) return fail(report.error());
+  if (!report) {
+    return fail(report.error());
+  }
   fmt::print("{}", checker::format_report(*report));
-  if (!report->violation) return fail("the model checker did not find the planted bug");
+  if (!report->violation) {
+    return fail("the model checker did not find the planted bug");
+  }
   if (checker::name_of(report->violation->property) != arguments[1]) {
     return fail(fmt::format("expected a violation of {}", arguments[1]));
   }

@@ -22,7 +22,9 @@ Report safe_report(const Bounds& bounds, const Reductions& reductions = {}) {
 
 TEST(ExhaustiveSearch, TheCoreIsSafeWithinEveryQuickPreset) {
   for (const Preset& preset : all_presets()) {
-    if (preset.size != PresetSize::quick) continue;
+    if (preset.size != PresetSize::quick) {
+      continue;
+    }
     const Report report = safe_report(preset.bounds);
     EXPECT_GT(report.states, 10'000) << preset.name;
     std::cout << "== " << preset.name << "\n" << format_report(report);

@@ -17,7 +17,9 @@ using Names = std::vector<std::string>;
 class ChatStoreTest : public testing::Test {
  protected:
   ChatStoreTest() {
-    for (const Credentials& account : {alice_, bob_, carol_}) store_.execute(CreateAccount{account});
+    for (const Credentials& account : {alice_, bob_, carol_}) {
+      store_.execute(CreateAccount{account});
+    }
   }
 
   Response send(const Credentials& from, const Credentials& to, const std::string& id,
@@ -27,8 +29,9 @@ class ChatStoreTest : public testing::Test {
 
   Names listed_ids(const Credentials& account) {
     Names ids;
-    for (const ChatMessage& message : store_.execute(ListMessages{account}).messages)
+    for (const ChatMessage& message : store_.execute(ListMessages{account}).messages) {
       ids.push_back(message.id.text);
+    }
     return ids;
   }
 
@@ -78,7 +81,9 @@ TEST_F(ChatStoreTest, AcceptsFieldsUpToTheirLimitsAndNoFurther) {
   for (const std::string& text : Names{"", "\xff", "cut \xe2\x82", std::string("a\0b", 3)}) {
     EXPECT_FALSE(is_valid(SendMessage{alice_, "bob", text})) << text;
   }
-  for (const char* name : {"", "two words", "a*"}) EXPECT_FALSE(is_valid(CreateAccount{{name, "p"}})) << name;
+  for (const char* name : {"", "two words", "a*"}) {
+    EXPECT_FALSE(is_valid(CreateAccount{{name, "p"}})) << name;
+  }
 }
 
 TEST_F(ChatStoreTest, ListsAccountsByGlob) {
@@ -174,7 +179,9 @@ TEST(RequestJson, ErrorsNameTheCause) {
       {R"({"type":"Shout"})", R"(The field "type" has an unknown value.)"},
       {R"({"type":"ListAccounts","glob":7})", R"(The field "glob" must be a string.)"},
       {R"({"type":"LogIn","account":null})", R"(The field "account" must be an object.)"}};
-  for (const auto& [json, error] : cases) EXPECT_EQ(parse_request(json).error(), error);
+  for (const auto& [json, error] : cases) {
+    EXPECT_EQ(parse_request(json).error(), error);
+  }
   EXPECT_EQ(parse_response(R"({"refusal":"tired"})").error(), R"(The field "refusal" has an unknown value.)");
   EXPECT_EQ(parse_response(R"({"refusal":null,"accounts":"a"})").error(),
             R"(The field "accounts" must be an array.)");

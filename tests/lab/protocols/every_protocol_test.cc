@@ -12,12 +12,16 @@ namespace {
 
 Texts names_of(std::span<const Protocol> protocols) {
   Texts names;
-  for (const Protocol& protocol : protocols) names.emplace_back(protocol.name);
+  for (const Protocol& protocol : protocols) {
+    names.emplace_back(protocol.name);
+  }
   return names;
 }
 
 TEST(Registry, FindsVariantsButDoesNotCompareThem) {
-  for (const std::string& name : names_of(all_protocols())) EXPECT_NE(name, "bully-latest-commit");
+  for (const std::string& name : names_of(all_protocols())) {
+    EXPECT_NE(name, "bully-latest-commit");
+  }
   for (const char* name : {"bully", "write-to-all", "raft", "bully-latest-commit"}) {
     EXPECT_EQ(find_protocol(name)->name, name);
   }
@@ -29,8 +33,12 @@ class EveryProtocol : public testing::TestWithParam<std::string> {
   // Executes the request, and returns its response, or a refusal if no server answered.
   Response execute(const Request& request) {
     if (restarts_between_requests_) {
-      for (const NodeNumber server : {1U, 2U, 3U}) cluster_.crash(server);
-      for (const NodeNumber server : {1U, 2U, 3U}) cluster_.start(server);
+      for (const NodeNumber server : {1U, 2U, 3U}) {
+        cluster_.crash(server);
+      }
+      for (const NodeNumber server : {1U, 2U, 3U}) {
+        cluster_.start(server);
+      }
     }
     return cluster_.execute(kAlice, request).value_or(Response{.refusal = Refusal::invalid_argument});
   }
@@ -96,8 +104,9 @@ TEST_P(EveryProtocol, StoresNoPlainPassword) {
   while (tables.executeStep()) {
     SQLite::Statement rows(cluster_.database(1), "SELECT * FROM " + tables.getColumn(0).getString());
     while (rows.executeStep()) {
-      for (int column = 0; column < rows.getColumnCount(); ++column)
+      for (int column = 0; column < rows.getColumnCount(); ++column) {
         content += rows.getColumn(column).getString();
+      }
     }
   }
   EXPECT_TRUE(content.contains("hello"));

@@ -25,7 +25,9 @@ struct ScriptedCluster::Node final : Environment {
   void call(ServerId server, Message request, ReplyHandler on_reply) override {
     const auto finish = [this, crashes_before = crashes,
                          handler = std::make_shared<ReplyHandler>(on_reply)](const CallResult& reply) {
-      if (*handler && crashes == crashes_before) std::exchange(*handler, nullptr)(reply);
+      if (*handler && crashes == crashes_before) {
+        std::exchange(*handler, nullptr)(reply);
+      }
     };
     after(call_timeout(), [finish] { finish(std::unexpected(CallFailure::outcome_unknown)); });
     const NodeNumber receiver = server.value();
@@ -42,14 +44,17 @@ struct ScriptedCluster::Node final : Environment {
 
   void send(ServerId server, Message message) override {
     cluster.transmit(number, server.value(), message, [this, server, message] {
-      if (const auto& target = cluster.node(server.value()).replica)
+      if (const auto& target = cluster.node(server.value()).replica) {
         target->handle(message, [](const auto&) {});
+      }
     });
   }
 
   void after(Duration delay, std::function<void()> action) override {
     cluster.actions_.emplace(now() + delay, [this, crashes_before = crashes, action] {
-      if (crashes == crashes_before) action();
+      if (crashes == crashes_before) {
+        action();
+      }
     });
   }
 
@@ -76,7 +81,9 @@ struct ScriptedCluster::Node final : Environment {
 };
 
 ScriptedCluster::ScriptedCluster(std::string_view protocol) : protocol_(*find_protocol(protocol)) {
-  for (const NodeNumber server : {1U, 2U, 3U}) start(server);
+  for (const NodeNumber server : {1U, 2U, 3U}) {
+    start(server);
+  }
   settle();
   for (const NodeNumber client : {kAlice, kBob}) {
     node(client).client = protocol_.make_client(
@@ -97,7 +104,9 @@ void ScriptedCluster::start(NodeNumber server, const std::vector<NodeNumber>& kn
                          .environment = started,
                          .database = started.database,
                          .address = fmt::format("host-{}", server)};
-  for (const NodeNumber known : known_servers) context.servers.emplace_back(known);
+  for (const NodeNumber known : known_servers) {
+    context.servers.emplace_back(known);
+  }
   started.replica = protocol_.make_replica(context);
   started.replica->start();
 }
@@ -111,7 +120,9 @@ void ScriptedCluster::crash(NodeNumber server) {
 void ScriptedCluster::partition(const std::set<NodeNumber>& side) {
   for (const NodeNumber inside : side) {
     for (const auto& [other, ignored] : nodes_) {
-      if (side.contains(other)) continue;
+      if (side.contains(other)) {
+        continue;
+      }
       block(inside, other);
       block(other, inside);
     }
@@ -120,7 +131,9 @@ void ScriptedCluster::partition(const std::set<NodeNumber>& side) {
 
 void ScriptedCluster::run_for(Duration duration) {
   const Duration end = now_ + duration;
-  while (!actions_.empty() && actions_.begin()->first <= end) run_next();
+  while (!actions_.empty() && actions_.begin()->first <= end) {
+    run_next();
+  }
   now_ = end;
 }
 
@@ -132,8 +145,12 @@ void ScriptedCluster::run_next() {
 
 void ScriptedCluster::transmit(NodeNumber from, NodeNumber to, const Message& message,
                                std::function<void()> on_arrival) {
-  if (!message.is_periodic) traffic_.push_back(fmt::format("{}>{} {}", from, to, message.type));
-  if (!blocked_.contains({from, to})) actions_.emplace(now_ + delay_, std::move(on_arrival));
+  if (!message.is_periodic) {
+    traffic_.push_back(fmt::format("{}>{} {}", from, to, message.type));
+  }
+  if (!blocked_.contains({from, to})) {
+    actions_.emplace(now_ + delay_, std::move(on_arrival));
+  }
 }
 
 void ScriptedCluster::submit(NodeNumber client, Request request) {
@@ -174,7 +191,9 @@ SQLite::Database& ScriptedCluster::database(NodeNumber server) { return node(ser
 
 Texts ScriptedCluster::texts(NodeNumber server) {
   Texts texts;
-  for (const ChatMessage& message : ChatStore(database(server)).all_messages()) texts.push_back(message.text);
+  for (const ChatMessage& message : ChatStore(database(server)).all_messages()) {
+    texts.push_back(message.text);
+  }
   return texts;
 }
 
@@ -188,7 +207,9 @@ std::map<NodeNumber, std::string> ScriptedCluster::addresses(NodeNumber server) 
 
 ScriptedCluster::Node& ScriptedCluster::node(NodeNumber number) {
   std::unique_ptr<Node>& found = nodes_[number];
-  if (!found) found = std::make_unique<Node>(*this, number);
+  if (!found) {
+    found = std::make_unique<Node>(*this, number);
+  }
   return *found;
 }
 

@@ -23,10 +23,14 @@ void send_at(ScriptedCluster& cluster, NodeNumber server, std::string text) {
 
 Texts called_servers(ScriptedCluster& cluster, int requests) {
   cluster.take_traffic();
-  for (int request = 0; request < requests; ++request) cluster.execute(kAlice, ListAccounts{});
+  for (int request = 0; request < requests; ++request) {
+    cluster.execute(kAlice, ListAccounts{});
+  }
   Texts traffic = cluster.take_traffic();
   std::erase_if(traffic, [](const std::string& message) { return !message.ends_with("Execute"); });
-  for (std::string& message : traffic) message = message.substr(message.find('>') + 1, 1);
+  for (std::string& message : traffic) {
+    message = message.substr(message.find('>') + 1, 1);
+  }
   return traffic;
 }
 
@@ -103,9 +107,13 @@ TEST(WriteToAll, ServersThatStartTogetherCopyTheOneWithTheHighestMessageId) {
   cluster.crash(3);
   cluster.send(kAlice, "only on server 2");
   cluster.crash(2);
-  for (const NodeNumber server : {1U, 2U, 3U}) cluster.start(server);
+  for (const NodeNumber server : {1U, 2U, 3U}) {
+    cluster.start(server);
+  }
   cluster.settle();
-  for (const NodeNumber server : {1U, 2U, 3U}) EXPECT_EQ(cluster.texts(server), Texts{"only on server 2"});
+  for (const NodeNumber server : {1U, 2U, 3U}) {
+    EXPECT_EQ(cluster.texts(server), Texts{"only on server 2"});
+  }
 }
 
 TEST(WriteToAll, ANewServerJoinsThroughOneServerAndStaysInEveryList) {
@@ -116,7 +124,9 @@ TEST(WriteToAll, ANewServerJoinsThroughOneServerAndStaysInEveryList) {
   EXPECT_EQ(cluster.addresses(4),
             (std::map<NodeNumber, std::string>{{1, "host-1"}, {2, "host-2"}, {3, "host-3"}}));
 
-  for (const NodeNumber server : {1U, 2U, 3U, 4U}) cluster.crash(server);
+  for (const NodeNumber server : {1U, 2U, 3U, 4U}) {
+    cluster.crash(server);
+  }
   cluster.start(3);
   cluster.settle();
   EXPECT_EQ(cluster.addresses(3).at(4), "host-4");
