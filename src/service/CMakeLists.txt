@@ -30,7 +30,7 @@ parley_library(parley_service
     handlers/bot_handlers.cc
     handlers/chunk_reader.cc
     handlers/edit_reaction_pin_handlers.cc
-    handlers/erasure_retention_rename_handlers.cc
+    handlers/erasure_and_retention_handlers.cc
     handlers/file_metadata_handlers.cc
     handlers/hook_handlers.cc
     handlers/import_handlers.cc
@@ -47,7 +47,7 @@ parley_library(parley_service
     handlers/push_handlers.cc
     handlers/room_handlers.cc
     handlers/session_handlers.cc
-    handlers/status_and_backup_handlers.cc
+    handlers/status_handlers.cc
     handlers/typing_handler.cc
     handlers/upload_download_handlers.cc
     handlers/watch_handler.cc

@@ -31,7 +31,7 @@ void set_standing(const CallPtr<v1::SetStandingRequest, v1::SetStandingResponse>
 void list_audit_log(const CallPtr<v1::ListAuditLogRequest, v1::ListAuditLogResponse>& call);
 void set_chat_name(const CallPtr<v1::SetChatNameRequest, v1::SetChatNameResponse>& call);
 void set_default_room(const CallPtr<v1::SetDefaultRoomRequest, v1::SetDefaultRoomResponse>& call);
-// Defined in erasure_retention_rename_handlers.cc.
+// Defined in erasure_and_retention_handlers.cc.
 void rename_account(const CallPtr<v1::RenameAccountRequest, v1::RenameAccountResponse>& call);
 void erase_account(const CallPtr<v1::EraseAccountRequest, v1::EraseAccountResponse>& call);
 void list_deleted_accounts(
@@ -117,7 +117,7 @@ void read_file(const CallPtr<v1::ReadFileRequest, v1::ReadFileResponse>& call);
 void verify_files(const CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>& call);
 // Defined in watch_handler.cc.
 void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& request);
-// Defined in status_and_backup_handlers.cc.
+// Defined in status_handlers.cc.
 void get_status(const CallPtr<v1::GetStatusRequest, v1::GetStatusResponse>& call);
 void watch_status(const std::shared_ptr<Stream>& stream, const v1::WatchStatusRequest& request);
 void backup(const std::shared_ptr<Stream>& stream, const v1::BackupRequest& request);

@@ -6,10 +6,10 @@ parley_test(chat_test
   SOURCES
     access_control_and_login_limit_test.cc accounts_and_sessions_test.cc command_schema_test.cc
     direct_messages_model_test.cc direct_messages_test.cc durability_test.cc events_test.cc
-    file_deletion_test.cc files_test.cc membership_test.cc retry_test.cc rooms_model_test.cc rooms_test.cc
-    session_model_test.cc sql_cost_test.cc sweep_test.cc room_unread_counter_test.cc
-    validation_and_encoding_test.cc
-    activity_test.cc format_six_activity_test.cc item_budget_test.cc settling_in_test.cc threads_test.cc
+    file_deletion_test.cc files_test.cc membership_test.cc retry_test.cc rooms/rooms_model_test.cc rooms/rooms_test.cc
+    session_model_test.cc sql_cost_test.cc sweep_test.cc rooms/room_unread_counter_test.cc
+    commands/command_codec_test.cc
+    activity_test.cc format_six_activity_test.cc item_budget_test.cc rooms/default_rooms_and_invitations_test.cc threads_test.cc
     delivery/scan_test.cc
     integrations/bots_test.cc integrations/hooks_test.cc integrations/push_subscriptions_test.cc
     integrations/random_integrations_test.cc integrations/rate_limits_test.cc
