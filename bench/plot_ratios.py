@@ -39,9 +39,15 @@ class Comparison:
 
 
 def read_comparisons(file: Path) -> list[Comparison]:
-    return [Comparison(entry["name"], entry["unit"], entry["baseline"],
-                       [value / baseline for value, baseline in zip(entry["values"], entry["baseline_values"], strict=True)])
-            for entry in json.loads(file.read_text())["comparisons"]]
+    return [
+        Comparison(
+            entry["name"],
+            entry["unit"],
+            entry["baseline"],
+            [value / baseline for value, baseline in zip(entry["values"], entry["baseline_values"], strict=True)],
+        )
+        for entry in json.loads(file.read_text())["comparisons"]
+    ]
 
 
 def draw(axes: Axes, title: str, comparisons: list[Comparison]) -> None:
@@ -55,7 +61,7 @@ def draw(axes: Axes, title: str, comparisons: list[Comparison]) -> None:
 
     # The axis is logarithmic, so that half of the baseline and twice the baseline are equally far from 1.
     exponents = [0.0, *(math.log2(ratio) for one in comparisons for ratio in one.ratios)]
-    ticks = [2.0 ** exponent for exponent in range(math.floor(min(exponents)), math.ceil(max(exponents)) + 1)]
+    ticks = [2.0**exponent for exponent in range(math.floor(min(exponents)), math.ceil(max(exponents)) + 1)]
     axes.set_xscale("log", base=2)
     axes.set_xticks(ticks, [f"{tick:.3g}" for tick in ticks])
     axes.axvline(1, color="#555", linewidth=1)
@@ -69,9 +75,14 @@ def main() -> None:
     parser.add_argument("results", type=Path, nargs="+")
     arguments = parser.parse_args()
     comparisons = [comparison for file in arguments.results for comparison in read_comparisons(file)]
-    panels = {title: rows for title, rows in {
-        "Rate relative to the baseline (higher is better)": [one for one in comparisons if one.is_rate],
-        "Cost relative to the baseline (lower is better)": [one for one in comparisons if not one.is_rate]}.items() if rows}
+    panels = {
+        title: rows
+        for title, rows in {
+            "Rate relative to the baseline (higher is better)": [one for one in comparisons if one.is_rate],
+            "Cost relative to the baseline (lower is better)": [one for one in comparisons if not one.is_rate],
+        }.items()
+        if rows
+    }
     if not panels:
         parser.error("the files contain no comparisons")
 

@@ -39,8 +39,12 @@ def from_history(source: Path) -> Revision | None:
     if not (source / ".git").exists():  # Otherwise git would use any repository that surrounds this tree.
         return None
     try:
-        lines = subprocess.run(["git", "-C", source, "rev-list", "--topo-order", "--reverse", "--timestamp", "--parents", "HEAD"],
-                               capture_output=True, text=True, check=True).stdout.splitlines()
+        lines = subprocess.run(
+            ["git", "-C", source, "rev-list", "--topo-order", "--reverse", "--timestamp", "--parents", "HEAD"],
+            capture_output=True,
+            text=True,
+            check=True,
+        ).stdout.splitlines()
     except (OSError, subprocess.CalledProcessError) as error:
         print(f"warning: cannot read the git history, so the version does not name a commit: {error}", file=sys.stderr)
         return None
@@ -63,9 +67,11 @@ def from_files(source: Path) -> Revision:
 
 
 def changelog(version: str, unix_s: int) -> str:
-    return (f"parley ({version}) unstable; urgency=medium\n\n"
-            "  * The changes of each release series are listed in\n    /usr/share/doc/parley/docs/releases.md.\n\n"
-            f" -- Parley's maintainers <maintainers@parley.invalid>  {email.utils.formatdate(unix_s).replace('-0000', '+0000')}\n")
+    return (
+        f"parley ({version}) unstable; urgency=medium\n\n"
+        "  * The changes of each release series are listed in\n    /usr/share/doc/parley/docs/releases.md.\n\n"
+        f" -- Parley's maintainers <maintainers@parley.invalid>  {email.utils.formatdate(unix_s).replace('-0000', '+0000')}\n"
+    )
 
 
 def write_if_changed(path: Path, content: bytes) -> None:
@@ -81,8 +87,10 @@ def main(series: str, source: Path, folder: Path | None = None) -> None:
     if folder is None:
         print(version)
         return
-    write_if_changed(folder / "version.cc",
-                     f'#include "base/version.h"\n\nconst char* parley::base::version() {{ return "{version}"; }}\n'.encode())
+    write_if_changed(
+        folder / "version.cc",
+        f'#include "base/version.h"\n\nconst char* parley::base::version() {{ return "{version}"; }}\n'.encode(),
+    )
     write_if_changed(folder / "version.cmake", f'set(CPACK_PACKAGE_VERSION "{version}")\n'.encode())
     write_if_changed(folder / "changelog.gz", gzip.compress(changelog(version, revision.unix_s).encode(), mtime=0))
 

@@ -15,9 +15,13 @@ from pathlib import Path
 Rows = list[tuple[str, str]]  # The rows of a section of --help: what the user types, and its description.
 OPTION_TITLES = r"Options|\w+ options"  # parleyd groups its options by task, as in "TLS options".
 PATHS = ("FILE", "DIR", "PATH")
-FILES = [("/etc/parley/parleyd.toml", "The settings of the service parleyd"), ("/etc/parley/tls", "The cluster's certificate authority"),
-         ("/var/lib/parley", "The node's data"), ("/var/backups/parley", "The backups, unless parley setup was given another place"),
-         ("$XDG_CONFIG_HOME/parley, ~/.config/parley", "A user's profiles")]
+FILES = [
+    ("/etc/parley/parleyd.toml", "The settings of the service parleyd"),
+    ("/etc/parley/tls", "The cluster's certificate authority"),
+    ("/var/lib/parley", "The node's data"),
+    ("/var/backups/parley", "The backups, unless parley setup was given another place"),
+    ("$XDG_CONFIG_HOME/parley, ~/.config/parley", "A user's profiles"),
+]
 CHECK_CONFIG = ("check-config", "Check the settings and certificates without starting the node")
 
 
@@ -43,8 +47,15 @@ def read_commands(build: Path, name: str) -> Iterator[Command]:
     text = subprocess.run([build / program, *words, "--help"], capture_output=True, text=True, check=True).stdout
     about, usage = text.splitlines()[:2]
     footer = re.split(rf"^(?:{OPTION_TITLES}|Subcommands):\n(?:  .*\n)+", text, flags=re.MULTILINE)[-1].strip()
-    command = Command(name, about, usage.removeprefix("Usage: "), rows(text, "Arguments"), rows(text, OPTION_TITLES),
-                      rows(text, "Subcommands"), footer)
+    command = Command(
+        name,
+        about,
+        usage.removeprefix("Usage: "),
+        rows(text, "Arguments"),
+        rows(text, OPTION_TITLES),
+        rows(text, "Subcommands"),
+        footer,
+    )
     yield command
     for below, _ in command.commands:
         yield from read_commands(build, f"{name} {below}")
@@ -60,18 +71,22 @@ def man_page(commands: list[Command], section: int, summary: str, other: str) ->
         return "".join(f".TP\n\\fB{roff(typed)}\\fR\n{roff(about)}\n" for typed, about in items)
 
     top = commands[0]
-    page = (f'.TH {top.name.upper()} {section} "" Parley\n.nh\n.ad l\n.SH NAME\n{top.name} \\- {summary}\n'
-            f".SH SYNOPSIS\n{roff(top.usage)}\n.SH DESCRIPTION\n{roff(top.about)}\n.PP\n{roff(top.footer)}\n"
-            f".SH OPTIONS\n{listed(top.options)}" + (".SH COMMANDS\n" if commands[1:] else ""))
+    page = (
+        f'.TH {top.name.upper()} {section} "" Parley\n.nh\n.ad l\n.SH NAME\n{top.name} \\- {summary}\n'
+        f".SH SYNOPSIS\n{roff(top.usage)}\n.SH DESCRIPTION\n{roff(top.about)}\n.PP\n{roff(top.footer)}\n"
+        f".SH OPTIONS\n{listed(top.options)}" + (".SH COMMANDS\n" if commands[1:] else "")
+    )
     for command in commands[1:]:
-        page += (f".SS {roff(command.usage)}\n{roff(command.about)}.\n{listed(command.arguments + command.options[1:])}"
-                 f".PP\n.nf\n{roff(command.footer)}\n.fi\n")
+        page += (
+            f".SS {roff(command.usage)}\n{roff(command.about)}.\n{listed(command.arguments + command.options[1:])}"
+            f".PP\n.nf\n{roff(command.footer)}\n.fi\n"
+        )
     return page + f".SH FILES\n{listed(FILES)}.SH SEE ALSO\n{other}, /usr/share/doc/parley/docs/operating.md\n"
 
 
 def split_flag(typed: str) -> tuple[str, str]:
     """Splits a row's "-d, --data DIR" into ("--data", "DIR")."""
-    flag, _, value = typed[typed.index("--"):].partition(" ")
+    flag, _, value = typed[typed.index("--") :].partition(" ")
     return flag, value
 
 
@@ -85,7 +100,9 @@ def completions(command: Command, commands: list[Command]) -> dict[str, str]:
 
 def flags_with_values(commands: list[Command]) -> list[str]:
     """Returns the flags that take a value."""
-    return sorted({flag for each in commands for flag, value in (split_flag(typed) for typed, _ in each.options) if value})
+    return sorted(
+        {flag for each in commands for flag, value in (split_flag(typed) for typed, _ in each.options) if value}
+    )
 
 
 def find_command(commands: list[Command], words: str) -> str:
@@ -120,7 +137,8 @@ complete -o default -F _{name} {name}
 def zsh(commands: list[Command]) -> str:
     cases = "".join(
         f"    '{each.name}') offers=({shlex.join(f'{word}:{about}' for word, about in completions(each, commands).items())}) ;;\n"
-        for each in commands)
+        for each in commands
+    )
     return f"""#compdef {commands[0].name}
 {find_command(commands, '"${(@)words[2,CURRENT-1]}"')}  local -a offers
   [[ -n $value ]] || case $at in
@@ -150,7 +168,9 @@ complete -c {name} -f
         text += "".join(f"{here} -a {word} -d {shlex.quote(about)}\n" for word, about in command.commands)
         for typed, about in command.options:
             flag, value = split_flag(typed)
-            text += f"{below} -l {flag[2:]} {'-rF' if value in PATHS else '-x' if value else ''} -d {shlex.quote(about)}\n"
+            text += (
+                f"{below} -l {flag[2:]} {'-rF' if value in PATHS else '-x' if value else ''} -d {shlex.quote(about)}\n"
+            )
         if any(typed in PATHS for typed, _ in command.arguments):
             text += f"{here} -F\n"
     return text
@@ -169,7 +189,10 @@ def main(build: Path, share: Path) -> None:
         write(f"zsh/vendor-completions/_{name}", zsh(commands))
         write(f"fish/vendor_completions.d/{name}.fish", fish(commands))
     write("man/man8/parleyd.8.gz", man_page(node, 8, "one node of a replicated chat", "parley(1)"))
-    write("man/man1/parley.1.gz", man_page(client, 1, "command-line client and administration tool for Parley", "parleyd(8)"))
+    write(
+        "man/man1/parley.1.gz",
+        man_page(client, 1, "command-line client and administration tool for Parley", "parleyd(8)"),
+    )
 
 
 if __name__ == "__main__":

@@ -50,8 +50,20 @@ class Load:
         servers = cluster.client_addresses()
         self.step_s = step_s
         self.process = subprocess.Popen(
-            [cluster.build / "parley_load", "--servers", servers, "--clients", "64", "--seconds", str(step_s),
-             "--repeats", "1000000"], stdout=subprocess.PIPE, text=True)
+            [
+                cluster.build / "parley_load",
+                "--servers",
+                servers,
+                "--clients",
+                "64",
+                "--seconds",
+                str(step_s),
+                "--repeats",
+                "1000000",
+            ],
+            stdout=subprocess.PIPE,
+            text=True,
+        )
 
     def __enter__(self) -> Self:
         return self
@@ -90,9 +102,11 @@ def received_mib(process: subprocess.Popen[bytes]) -> float:
 
 def resource_usage(cluster: Cluster) -> Figures:
     folders = [cluster.data_folder(node) for node in cluster.ids]
-    return {"log_mib": max(size_mib(folder / "log") for folder in folders),
-            "state_mib": max(size_mib(folder, excluding="log") for folder in folders),
-            "memory_mib": max(memory_mib(cluster.running[node].pid, "VmRSS") for node in cluster.ids)}
+    return {
+        "log_mib": max(size_mib(folder / "log") for folder in folders),
+        "state_mib": max(size_mib(folder, excluding="log") for folder in folders),
+        "memory_mib": max(memory_mib(cluster.running[node].pid, "VmRSS") for node in cluster.ids),
+    }
 
 
 def start(cluster: Cluster, node: int) -> tuple[float, float]:
@@ -103,8 +117,10 @@ def start(cluster: Cluster, node: int) -> tuple[float, float]:
 
 
 def describe(steps: list[Figures]) -> str:
-    return (f"{statistics.median(step['rate'] for step in steps):,.0f} sends/s, "
-            f"p99 {statistics.median(step['p99_ms'] for step in steps):.1f} ms")
+    return (
+        f"{statistics.median(step['rate'] for step in steps):,.0f} sends/s, "
+        f"p99 {statistics.median(step['p99_ms'] for step in steps):.1f} ms"
+    )
 
 
 def fill(cluster: Cluster, messages: int, step_s: int) -> list[Figures]:
@@ -119,22 +135,43 @@ def fill(cluster: Cluster, messages: int, step_s: int) -> list[Figures]:
             before = steps[-1]["messages"]
             steps.append({"messages": before + step["rate"] * step_s} | step | resource_usage(cluster))
             if steps[-1]["messages"] // MILLION > before // MILLION:
-                print("{messages:>11,} messages  log {log_mib:4.0f}  state {state_mib:5.0f}  memory {memory_mib:4.0f} MiB"
-                      "  p99 {p99_ms:5.1f} ms  {rate:6,} sends/s".format(**steps[-1]), flush=True)
+                print(
+                    "{messages:>11,} messages  log {log_mib:4.0f}  state {state_mib:5.0f}  memory {memory_mib:4.0f} MiB"
+                    "  p99 {p99_ms:5.1f} ms  {rate:6,} sends/s".format(**steps[-1]),
+                    flush=True,
+                )
             if joining and joining.done() and last == 0:
                 last = len(steps)
-                print("a fourth node joined: it voted after {:.1f} s, and received {:.0f} MiB".format(*joining.result()),
-                      flush=True)
-    print(f"others, before: {describe(steps[max(1, first - COMPARED_STEPS):first])}; "
-          f"meanwhile: {describe(steps[first:last])}; then: {describe(steps[last:last + COMPARED_STEPS])}", flush=True)
+                print(
+                    "a fourth node joined: it voted after {:.1f} s, and received {:.0f} MiB".format(*joining.result()),
+                    flush=True,
+                )
+    print(
+        f"others, before: {describe(steps[max(1, first - COMPARED_STEPS):first])}; "
+        f"meanwhile: {describe(steps[first:last])}; then: {describe(steps[last:last + COMPARED_STEPS])}",
+        flush=True,
+    )
     return steps
 
 
 @contextlib.contextmanager
 def reading(cluster: Cluster, clients: int) -> Iterator[None]:
     """Runs clients that read the newest messages of their conversations, until the end of the `with` block."""
-    with subprocess.Popen([cluster.build / "parley", "--servers", cluster.client_addresses(), "bench", "read", "--clients",
-                           str(clients), "--seconds", "86400"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+    with subprocess.Popen(
+        [
+            cluster.build / "parley",
+            "--servers",
+            cluster.client_addresses(),
+            "bench",
+            "read",
+            "--clients",
+            str(clients),
+            "--seconds",
+            "86400",
+        ],
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+    ) as process:
         try:
             yield
             assert process.poll() is None, "the readers have stopped early"
@@ -171,43 +208,57 @@ def run_for_minutes(cluster: Cluster, minutes: float, step_s: int, readers: int)
     """Returns whether the nodes' memory and SQLite's WAL for the state have stayed within their limits."""
     steps: list[Figures] = []
     steps_per_line = max(1, round(minutes * 60 / step_s / PRINTED_LINES))
-    with Load(cluster, step_s) as load, reading(cluster, readers) if readers else contextlib.nullcontext(), \
-            watching_wal_sizes(cluster) as wal_mib:
+    with Load(cluster, step_s) as load, reading(
+        cluster, readers
+    ) if readers else contextlib.nullcontext(), watching_wal_sizes(cluster) as wal_mib:
         for _ in range(PRINTED_LINES):
             latest = [load.step() | resource_usage(cluster) for _ in range(steps_per_line)]
             steps += latest
             memory, log = (max(step[key] for step in latest) for key in ("memory_mib", "log_mib"))
-            print(f"minute {len(steps) * step_s / 60:5.1f}: {sum(step['rate'] for step in steps) * step_s:>11,} messages; at most: "
-                  f"memory {memory:.0f} MiB, log {log:.0f} MiB, WAL {wal_mib['state']:.0f} MiB; {describe(latest)}", flush=True)
+            print(
+                f"minute {len(steps) * step_s / 60:5.1f}: {sum(step['rate'] for step in steps) * step_s:>11,} messages; at most: "
+                f"memory {memory:.0f} MiB, log {log:.0f} MiB, WAL {wal_mib['state']:.0f} MiB; {describe(latest)}",
+                flush=True,
+            )
     peak = max(memory_mib(process.pid) for process in cluster.running.values())
     # The caches fill during the first half, so only the second half shows whether the memory keeps rising.
-    settled = [step["memory_mib"] for step in steps[len(steps) // 2:]]
+    settled = [step["memory_mib"] for step in steps[len(steps) // 2 :]]
     trend = statistics.linear_regression([number * step_s / 3_600 for number in range(len(settled))], settled).slope
-    print(f"memory of a node: peak {peak} MiB (limit {MAX_MEMORY_MIB:.0f}), "
-          f"trend in the second half {trend:+.1f} MiB an hour (limit {MAX_TREND_MIB_PER_HOUR})")
-    print(f"WAL: peak {wal_mib['state']:.0f} MiB for the state (limit {MAX_STATE_WAL_MIB}), {wal_mib['search']:.0f} MiB for the search index")
+    print(
+        f"memory of a node: peak {peak} MiB (limit {MAX_MEMORY_MIB:.0f}), "
+        f"trend in the second half {trend:+.1f} MiB an hour (limit {MAX_TREND_MIB_PER_HOUR})"
+    )
+    print(
+        f"WAL: peak {wal_mib['state']:.0f} MiB for the state (limit {MAX_STATE_WAL_MIB}), {wal_mib['search']:.0f} MiB for the search index"
+    )
     return peak <= MAX_MEMORY_MIB and trend <= MAX_TREND_MIB_PER_HOUR and wal_mib["state"] <= MAX_STATE_WAL_MIB
 
 
 def draw(steps: list[Figures], file: Path) -> None:
     """Writes an SVG with one small chart per figure. Each chart has its own scale, which starts at 0."""
     width, height, gap = 320, 130, 60
-    parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {2 * (width + gap)} {2 * (height + gap)}" '
-             'font-family="sans-serif" font-size="12" fill="#555">',
-             '<rect width="100%" height="100%" fill="#fff"/>']
+    parts = [
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {2 * (width + gap)} {2 * (height + gap)}" '
+        'font-family="sans-serif" font-size="12" fill="#555">',
+        '<rect width="100%" height="100%" fill="#fff"/>',
+    ]
     total_messages = steps[-1]["messages"]
     for number, (key, title) in enumerate(CHARTS):
         left, top = 45 + number % 2 * (width + gap), 25 + number // 2 * (height + gap)
         highest = max(step[key] for step in steps) or 1
-        points = " ".join(f"{left + width * step['messages'] / total_messages:.1f},{top + height * (1 - step[key] / highest):.1f}"
-                          for step in steps)
-        parts += [f'<text x="{left}" y="{top - 8}" font-weight="bold">{title}</text>',
-                  f'<text x="{left - 5}" y="{top + 8}" text-anchor="end">{highest:,.0f}</text>',
-                  f'<text x="{left - 5}" y="{top + height}" text-anchor="end">0</text>',
-                  f'<text x="{left + width}" y="{top + height + 15}" text-anchor="end">{total_messages / 1e6:.1f} million messages'
-                  '</text>',
-                  f'<path d="M{left},{top}v{height}h{width}" fill="none" stroke="#bbb"/>',
-                  f'<polyline points="{points}" fill="none" stroke="#2563eb" stroke-width="1.5"/>']
+        points = " ".join(
+            f"{left + width * step['messages'] / total_messages:.1f},{top + height * (1 - step[key] / highest):.1f}"
+            for step in steps
+        )
+        parts += [
+            f'<text x="{left}" y="{top - 8}" font-weight="bold">{title}</text>',
+            f'<text x="{left - 5}" y="{top + 8}" text-anchor="end">{highest:,.0f}</text>',
+            f'<text x="{left - 5}" y="{top + height}" text-anchor="end">0</text>',
+            f'<text x="{left + width}" y="{top + height + 15}" text-anchor="end">{total_messages / 1e6:.1f} million messages'
+            "</text>",
+            f'<path d="M{left},{top}v{height}h{width}" fill="none" stroke="#bbb"/>',
+            f'<polyline points="{points}" fill="none" stroke="#2563eb" stroke-width="1.5"/>',
+        ]
     file.write_text("\n".join([*parts, "</svg>"]) + "\n")
 
 
@@ -220,8 +271,9 @@ def main() -> int:
     parser.add_argument("--readers", type=int, default=0)
     parser.add_argument("--svg", type=Path)
     arguments = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="parley-growth-") as folder, \
-            Cluster(arguments.build.resolve(), folder, 3) as cluster:
+    with tempfile.TemporaryDirectory(prefix="parley-growth-") as folder, Cluster(
+        arguments.build.resolve(), folder, 3
+    ) as cluster:
         cluster.start()
         if arguments.minutes:
             return 0 if run_for_minutes(cluster, arguments.minutes, arguments.step_seconds, arguments.readers) else 1

@@ -34,6 +34,7 @@ RABBITMQ = Path("/usr/lib/rabbitmq/bin")  # The wrappers in PATH insist on runni
 @dataclass(frozen=True)
 class Cluster:
     """A running cluster that accepts writes."""
+
     servers: list[str]  # The HOST:PORT of each node for clients, the leader first.
     processes: list[int]  # The process ids, in the same order.
 
@@ -103,8 +104,9 @@ class Processes:
 
     def start(self, name: str, command: Sequence[str | Path], environment: Mapping[str, str] | None = None) -> None:
         with self.log_file(name).open("ab") as log:
-            self.running[name] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment,
-                                                  cwd=self.folder)  # Erlang writes crash dumps to its working directory.
+            self.running[name] = subprocess.Popen(
+                command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment, cwd=self.folder
+            )  # Erlang writes crash dumps to its working directory.
 
     def check_running(self) -> None:
         for name, process in self.running.items():
@@ -118,7 +120,9 @@ class Processes:
     def get(self, port: int, path: str) -> str:
         """Returns the body of an HTTP GET on the port, or "" if the request fails."""
         self.check_running()
-        with contextlib.suppress(OSError), urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=5) as response:
+        with contextlib.suppress(OSError), urllib.request.urlopen(
+            f"http://127.0.0.1:{port}{path}", timeout=5
+        ) as response:
             return str(response.read().decode())
         return ""
 
@@ -137,8 +141,12 @@ def parley(build: Path, folder: Path, count: int) -> Iterator[Cluster]:
     with local_cluster.Cluster(build, folder, count) as nodes:
         for node in nodes.ids:
             nodes.launch(node)
-        leader = wait_until(lambda: all(map(nodes.is_ready, nodes.ids)) and nodes.leader(), "Parley has a leader", START_TIMEOUT_S)
-        yield leader_first(list(nodes.client.values()), nodes.client[leader], [process.pid for process in nodes.running.values()])
+        leader = wait_until(
+            lambda: all(map(nodes.is_ready, nodes.ids)) and nodes.leader(), "Parley has a leader", START_TIMEOUT_S
+        )
+        yield leader_first(
+            list(nodes.client.values()), nodes.client[leader], [process.pid for process in nodes.running.values()]
+        )
 
 
 @contextlib.contextmanager
@@ -147,11 +155,33 @@ def etcd(folder: Path, count: int) -> Iterator[Cluster]:
     members = ",".join(f"etcd-{i + 1}=http://127.0.0.1:{port}" for i, port in enumerate(peer))
     with Processes(folder) as nodes:
         for i in range(count):
-            name, for_clients, for_peers = f"etcd-{i + 1}", f"http://127.0.0.1:{client[i]}", f"http://127.0.0.1:{peer[i]}"
-            nodes.start(name, [
-                "etcd", "--name", name, "--data-dir", folder / name, "--initial-cluster", members, "--logger", "zap",
-                "--listen-client-urls", for_clients, "--advertise-client-urls", for_clients,
-                "--listen-peer-urls", for_peers, "--initial-advertise-peer-urls", for_peers])
+            name, for_clients, for_peers = (
+                f"etcd-{i + 1}",
+                f"http://127.0.0.1:{client[i]}",
+                f"http://127.0.0.1:{peer[i]}",
+            )
+            nodes.start(
+                name,
+                [
+                    "etcd",
+                    "--name",
+                    name,
+                    "--data-dir",
+                    folder / name,
+                    "--initial-cluster",
+                    members,
+                    "--logger",
+                    "zap",
+                    "--listen-client-urls",
+                    for_clients,
+                    "--advertise-client-urls",
+                    for_clients,
+                    "--listen-peer-urls",
+                    for_peers,
+                    "--initial-advertise-peer-urls",
+                    for_peers,
+                ],
+            )
 
         def leader() -> int:
             """Returns the leader's client port once all nodes are healthy, or else 0."""
@@ -164,33 +194,57 @@ def etcd(folder: Path, count: int) -> Iterator[Cluster]:
 
 @contextlib.contextmanager
 def rabbitmq(folder: Path, count: int) -> Iterator[Cluster]:
-    """Runs a RabbitMQ cluster. Its nodes find each other through the name service epmd, whose CPU time is not counted.
-    """
+    """Runs a RabbitMQ cluster. Its nodes find each other through the name service epmd, whose CPU time is not counted."""
     names = [f"rabbit-{i + 1}@localhost" for i in range(count)]
     client = [free_port() for _ in names]
     (cookie := folder / ".erlang.cookie").write_text("loopback")
     cookie.chmod(0o400)
     (folder / "enabled_plugins").write_text("[].")
-    (folder / "rabbitmq.conf").write_text("cluster_formation.peer_discovery_backend = classic_config\n" + "".join(
-        f"cluster_formation.classic_config.nodes.{i + 1} = {name}\n" for i, name in enumerate(names)))
+    (folder / "rabbitmq.conf").write_text(
+        "cluster_formation.peer_discovery_backend = classic_config\n"
+        + "".join(f"cluster_formation.classic_config.nodes.{i + 1} = {name}\n" for i, name in enumerate(names))
+    )
     on_loopback = "-kernel inet_dist_use_interface {127,0,0,1}"
     shared = {
-        "PATH": os.environ["PATH"], "HOME": str(folder), "ERL_EPMD_PORT": str(free_port()), "ERL_EPMD_ADDRESS": "127.0.0.1",
-        "RABBITMQ_CONF_ENV_FILE": "/dev/null", "RABBITMQ_CONFIG_FILE": str(folder / "rabbitmq.conf"),
-        "RABBITMQ_ENABLED_PLUGINS_FILE": str(folder / "enabled_plugins"), "RABBITMQ_MNESIA_BASE": str(folder),
-        "RABBITMQ_LOG_BASE": str(folder), "RABBITMQ_LOGS": "-", "RABBITMQ_NODE_IP_ADDRESS": "127.0.0.1",
-        "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": on_loopback, "RABBITMQ_CTL_ERL_ARGS": on_loopback,
+        "PATH": os.environ["PATH"],
+        "HOME": str(folder),
+        "ERL_EPMD_PORT": str(free_port()),
+        "ERL_EPMD_ADDRESS": "127.0.0.1",
+        "RABBITMQ_CONF_ENV_FILE": "/dev/null",
+        "RABBITMQ_CONFIG_FILE": str(folder / "rabbitmq.conf"),
+        "RABBITMQ_ENABLED_PLUGINS_FILE": str(folder / "enabled_plugins"),
+        "RABBITMQ_MNESIA_BASE": str(folder),
+        "RABBITMQ_LOG_BASE": str(folder),
+        "RABBITMQ_LOGS": "-",
+        "RABBITMQ_NODE_IP_ADDRESS": "127.0.0.1",
+        "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": on_loopback,
+        "RABBITMQ_CTL_ERL_ARGS": on_loopback,
         # This makes the start script exec the node, so that the process id is the node's and not a shell's.
-        "RUNNING_UNDER_SYSTEMD": "true"}
+        "RUNNING_UNDER_SYSTEMD": "true",
+    }
     with Processes(folder) as others, Processes(folder) as nodes:
         others.start("epmd", ["epmd"], shared)
         for name, port in zip(names, client, strict=True):
-            nodes.start(name, [RABBITMQ / "rabbitmq-server"], shared | {
-                "RABBITMQ_NODENAME": name, "RABBITMQ_NODE_PORT": str(port), "RABBITMQ_DIST_PORT": str(free_port())})
+            nodes.start(
+                name,
+                [RABBITMQ / "rabbitmq-server"],
+                shared
+                | {"RABBITMQ_NODENAME": name, "RABBITMQ_NODE_PORT": str(port), "RABBITMQ_DIST_PORT": str(free_port())},
+            )
 
-        wait_until(lambda: all(nodes.has_logged(name, b"Server startup complete") for name in names), "RabbitMQ runs", START_TIMEOUT_S)
-        result = subprocess.run([RABBITMQ / "rabbitmqctl", "--node", names[0], "await_online_nodes", str(count), "--timeout", "60"],
-                                env=shared, cwd=folder, capture_output=True, text=True, check=False)
+        wait_until(
+            lambda: all(nodes.has_logged(name, b"Server startup complete") for name in names),
+            "RabbitMQ runs",
+            START_TIMEOUT_S,
+        )
+        result = subprocess.run(
+            [RABBITMQ / "rabbitmqctl", "--node", names[0], "await_online_nodes", str(count), "--timeout", "60"],
+            env=shared,
+            cwd=folder,
+            capture_output=True,
+            text=True,
+            check=False,
+        )
         if result.returncode != 0:
             raise ChildProcessError(f"RabbitMQ's nodes did not form a cluster: {result.stdout}{result.stderr}")
         # Cluster.servers must list the leader first. The first node will be the queue's leader, because the load
@@ -199,8 +253,14 @@ def rabbitmq(folder: Path, count: int) -> Iterator[Cluster]:
 
 
 # For each system: the program that must exist, the Debian packages that provide it, and the services that they start.
-REQUIREMENTS = {"etcd": ("etcd", "etcd-server", "etcd"),
-                "rabbitmq": (str(RABBITMQ / "rabbitmq-server"), "rabbitmq-server librabbitmq-dev", "rabbitmq-server epmd.socket epmd")}
+REQUIREMENTS = {
+    "etcd": ("etcd", "etcd-server", "etcd"),
+    "rabbitmq": (
+        str(RABBITMQ / "rabbitmq-server"),
+        "rabbitmq-server librabbitmq-dev",
+        "rabbitmq-server epmd.socket epmd",
+    ),
+}
 
 
 def install_instructions(peer: str) -> str:

@@ -50,8 +50,14 @@ GRPC_CLIENTS = ["lean", "stock"]
 # other sessions to about 32 messages at a time (src/service/limits/recent_callers.h). Before it measures bulk sends,
 # the benchmark therefore waits until any throttling that an earlier load caused has ended.
 BULK_THROTTLE_S = 10
-COLUMNS = {"operations_per_s": "operations/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms", "cpu_us": "CPU, µs",
-           "clients_cpu_us": "clients' CPU, µs", "later_cpu_us": "later CPU, µs"}
+COLUMNS = {
+    "operations_per_s": "operations/s",
+    "p50_ms": "p50, ms",
+    "p99_ms": "p99, ms",
+    "cpu_us": "CPU, µs",
+    "clients_cpu_us": "clients' CPU, µs",
+    "later_cpu_us": "later CPU, µs",
+}
 # The later CPU time gets no ratio, because it is often zero.
 COMPARED_COLUMNS = [key for key in COLUMNS if key != "later_cpu_us"]
 DIGITS = {"operations_per_s": 0, "p50_ms": 2, "p99_ms": 1, "cpu_us": 1, "clients_cpu_us": 1, "later_cpu_us": 1}
@@ -83,13 +89,14 @@ class Load:
 
 
 def loads(clients: int) -> dict[str, Load]:
-    return {"leader": Load(f"{clients} clients at the leader", clients, False),
-            "spread": Load(f"{clients} clients spread over the nodes", clients, True),
-            "single": Load("1 client at the leader", 1, False),
-            "many": Load("8 clients with 128 sends in a call, or 1,024 single writes", 8, False, 128),
-            "read": Load(f"{clients} readers at the leader", clients, False, reads_beside="leader"),
-            "read-spread": Load(f"{clients} readers spread over the nodes", clients, True, reads_beside="spread")} | {
-            str(count): Load(f"{count} clients at the leader", count, False) for count in (4, 16, 256, 1024)}
+    return {
+        "leader": Load(f"{clients} clients at the leader", clients, False),
+        "spread": Load(f"{clients} clients spread over the nodes", clients, True),
+        "single": Load("1 client at the leader", 1, False),
+        "many": Load("8 clients with 128 sends in a call, or 1,024 single writes", 8, False, 128),
+        "read": Load(f"{clients} readers at the leader", clients, False, reads_beside="leader"),
+        "read-spread": Load(f"{clients} readers spread over the nodes", clients, True, reads_beside="spread"),
+    } | {str(count): Load(f"{count} clients at the leader", count, False) for count in (4, 16, 256, 1024)}
 
 
 def contestants(programs: list[Path], peers: list[str], folder: Path) -> list[Contestant]:
@@ -106,16 +113,33 @@ def contestants(programs: list[Path], peers: list[str], folder: Path) -> list[Co
 class LoadGenerator:
     """The process that runs the clients of one cluster. No request is in flight between two measurements."""
 
-    def __init__(self, program: Path, contestant: Contestant, cluster: clusters.Cluster, arguments: argparse.Namespace) -> None:
+    def __init__(
+        self, program: Path, contestant: Contestant, cluster: clusters.Cluster, arguments: argparse.Namespace
+    ) -> None:
         self.name = contestant.name
         self.product = contestant.product
         self.cluster = cluster
         self.bulk_throttled_until = 0.0
         self.process = subprocess.Popen(
-            [program, "--product", contestant.product, "--servers", ",".join(cluster.servers),
-             "--processes", ",".join(map(str, cluster.processes)), "--accounts", str(arguments.clients),
-             "--seconds", str(arguments.seconds), "--warmup-seconds", str(arguments.warmup_seconds)],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+            [
+                program,
+                "--product",
+                contestant.product,
+                "--servers",
+                ",".join(cluster.servers),
+                "--processes",
+                ",".join(map(str, cluster.processes)),
+                "--accounts",
+                str(arguments.clients),
+                "--seconds",
+                str(arguments.seconds),
+                "--warmup-seconds",
+                str(arguments.warmup_seconds),
+            ],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            text=True,
+        )
 
     def __enter__(self) -> Self:
         self.read_line()  # The first line means that the clients are ready.
@@ -141,7 +165,9 @@ class LoadGenerator:
             time.sleep(max(0, self.bulk_throttled_until - time.monotonic()))
         before = self.cluster.cpu_by_thread()
         options = (" read" if load.reads_beside else "") + (" stock" if load.grpc_client == "stock" else "")
-        self.process.stdin.write(f"{load.clients * load.writes_per_call // writes} {nodes if load.spread else 1} {writes}{options}\n")
+        self.process.stdin.write(
+            f"{load.clients * load.writes_per_call // writes} {nodes if load.spread else 1} {writes}{options}\n"
+        )
         self.process.stdin.flush()
         figures: Figures = json.loads(self.read_line())
         if writes == 1:
@@ -170,27 +196,44 @@ def describe(values: list[float]) -> str:
 
 def report_load(load: Load, rounds: Rounds, writes: Rounds, compared: list[tuple[str, str]]) -> dict[str, object]:
     """Prints the results of one load, and returns them. For a load of reads, `writes` may hold the matching writes."""
-    print(f"\n{load.title}, with the {load.grpc_client} client\n{'':34}" + "".join(f"{heading:>20}" for heading in COLUMNS.values()))
-    medians = {name: {key: statistics.median(figures[key] for figures in own) for key in COLUMNS}
-               for name, own in rounds.items()}
+    print(
+        f"\n{load.title}, with the {load.grpc_client} client\n{'':34}"
+        + "".join(f"{heading:>20}" for heading in COLUMNS.values())
+    )
+    medians = {
+        name: {key: statistics.median(figures[key] for figures in own) for key in COLUMNS}
+        for name, own in rounds.items()
+    }
     for name, of_name in medians.items():
         print(f"  {name:32}" + "".join(f"{of_name[key]:20,.{digits}f}" for key, digits in DIGITS.items()))
-    quotients = {f"{one} / {other}": ratios(rounds[one], rounds[other]) for one, other in compared if {one, other} <= set(rounds)}
+    quotients = {
+        f"{one} / {other}": ratios(rounds[one], rounds[other]) for one, other in compared if {one, other} <= set(rounds)
+    }
     quotients |= {f"{name} reads / writes": ratios(own, writes[name]) for name, own in rounds.items() if writes}
     for name, of_pair in quotients.items():
         print(f"  {name:32}" + "".join(f"{describe(values):>20}" for values in of_pair.values()))
     return {"clients": load.clients, "spread": load.spread, "rounds": rounds, "medians": medians, "ratios": quotients}
 
 
-def comparisons(chosen: dict[LoadKey, Load], found: dict[LoadKey, Rounds], compared: list[tuple[str, str]]) -> list[dict[str, object]]:
+def comparisons(
+    chosen: dict[LoadKey, Load], found: dict[LoadKey, Rounds], compared: list[tuple[str, str]]
+) -> list[dict[str, object]]:
     """Returns the rate and the CPU time of each load beside those of its baseline, in the form that bench/plot_ratios.py
     reads.
     """
-    return [{"name": f"{label}: {load.title} ({load.grpc_client} client)", "unit": unit,
-             "values": [figures[column] for figures in found[key][one]],
-             "baseline": other, "baseline_values": [figures[column] for figures in found[key][other]]}
-            for key, load in chosen.items() for one, other in compared if {one, other} <= set(found[key])
-            for column, label, unit in (("operations_per_s", "Throughput", "operations/s"), ("cpu_us", "CPU", "µs"))]
+    return [
+        {
+            "name": f"{label}: {load.title} ({load.grpc_client} client)",
+            "unit": unit,
+            "values": [figures[column] for figures in found[key][one]],
+            "baseline": other,
+            "baseline_values": [figures[column] for figures in found[key][other]],
+        }
+        for key, load in chosen.items()
+        for one, other in compared
+        if {one, other} <= set(found[key])
+        for column, label, unit in (("operations_per_s", "Throughput", "operations/s"), ("cpu_us", "CPU", "µs"))
+    ]
 
 
 def measure_until_idle(generator: LoadGenerator, load: Load, arguments: argparse.Namespace) -> Figures:
@@ -200,7 +243,9 @@ def measure_until_idle(generator: LoadGenerator, load: Load, arguments: argparse
     return figures | {"later_cpu_us": generator.cluster.wait_until_idle() * 1e6 / operations}
 
 
-def measure(generators: list[LoadGenerator], chosen: dict[LoadKey, Load], arguments: argparse.Namespace) -> dict[LoadKey, Rounds]:
+def measure(
+    generators: list[LoadGenerator], chosen: dict[LoadKey, Load], arguments: argparse.Namespace
+) -> dict[LoadKey, Rounds]:
     """Returns the figures by load, contestant and round. The contestants alternate, so that noise affects all alike."""
     found: dict[LoadKey, Rounds] = {key: {} for key in chosen}
     for number in range(arguments.rounds):
@@ -209,7 +254,10 @@ def measure(generators: list[LoadGenerator], chosen: dict[LoadKey, Load], argume
                 if generator.supports(load):
                     rounds.setdefault(generator.name, []).append(measure_until_idle(generator, load, arguments))
             rates = (f"{name} {own[-1]['operations_per_s']:,.0f}/s" for name, own in rounds.items())
-            print(f"round {number + 1} of {arguments.rounds}, {load.title}, {load.grpc_client} client: {', '.join(rates)}", flush=True)
+            print(
+                f"round {number + 1} of {arguments.rounds}, {load.title}, {load.grpc_client} client: {', '.join(rates)}",
+                flush=True,
+            )
     return found
 
 
@@ -218,9 +266,14 @@ def run(arguments: argparse.Namespace, folder: Path) -> dict[str, object]:
     shutil.copy(arguments.build / "peer_load", program)
     everyone = contestants(arguments.parleyd or [arguments.build / "parleyd"], arguments.peers, folder)
     if arguments.filled:
-        everyone.append(Contestant("filled", "parley", everyone[0].program, partial(prefilled_cluster.parley, folder / "build-1")))
-    chosen = {(client, name): replace(loads(arguments.clients)[name], grpc_client=client)
-              for client in arguments.grpc_clients for name in arguments.loads}
+        everyone.append(
+            Contestant("filled", "parley", everyone[0].program, partial(prefilled_cluster.parley, folder / "build-1"))
+        )
+    chosen = {
+        (client, name): replace(loads(arguments.clients)[name], grpc_client=client)
+        for client in arguments.grpc_clients
+        for name in arguments.loads
+    }
     with ExitStack() as running:
         generators = []
         for number, one in enumerate(everyone):
@@ -233,10 +286,17 @@ def run(arguments: argparse.Namespace, folder: Path) -> dict[str, object]:
         found = measure(generators, chosen, arguments)
     reports: dict[str, dict[str, object]] = {client: {} for client in arguments.grpc_clients}
     for (client, name), load in chosen.items():
-        reports[client][name] = report_load(load, found[client, name], found.get((client, load.reads_beside), {}), pairs(everyone))
-    return {"nodes": arguments.nodes, "seconds": arguments.seconds, "contestants": {one.name: one.program for one in everyone},
-            "loads": reports[arguments.grpc_clients[0]], "loads_by_grpc_client": reports,
-            "comparisons": comparisons(chosen, found, pairs(everyone))}
+        reports[client][name] = report_load(
+            load, found[client, name], found.get((client, load.reads_beside), {}), pairs(everyone)
+        )
+    return {
+        "nodes": arguments.nodes,
+        "seconds": arguments.seconds,
+        "contestants": {one.name: one.program for one in everyone},
+        "loads": reports[arguments.grpc_clients[0]],
+        "loads_by_grpc_client": reports,
+        "comparisons": comparisons(chosen, found, pairs(everyone)),
+    }
 
 
 def exit_on_signal(number: int, _: object) -> None:
@@ -254,22 +314,55 @@ def positive(text: str) -> int:
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("build", type=Path, nargs="?", default=ROOT / "build/release",
-                        help="the folder with peer_load and, unless --parleyd is given, parleyd (default: build/release)")
-    parser.add_argument("--parleyd", type=Path, action="append", metavar="PATH", help="a parleyd to measure; may be repeated")
+    parser.add_argument(
+        "build",
+        type=Path,
+        nargs="?",
+        default=ROOT / "build/release",
+        help="the folder with peer_load and, unless --parleyd is given, parleyd (default: build/release)",
+    )
+    parser.add_argument(
+        "--parleyd", type=Path, action="append", metavar="PATH", help="a parleyd to measure; may be repeated"
+    )
     parser.add_argument("--only", choices=[*PEERS, "parley"], help="compare Parley only with this system, or with none")
-    parser.add_argument("--filled", action="store_true",
-                        help="also measure a Parley cluster with 100,000 accounts and 10 million messages (4 GB per node)")
+    parser.add_argument(
+        "--filled",
+        action="store_true",
+        help="also measure a Parley cluster with 100,000 accounts and 10 million messages (4 GB per node)",
+    )
     parser.add_argument("--nodes", type=int, choices=[3, 5], default=3)
-    parser.add_argument("--clients", type=positive, default=64, metavar="N",
-                        help="the number of clients, each with one operation in flight (default 64)")
-    parser.add_argument("--loads", type=lambda text: text.split(","), default=list(loads(1))[:4], metavar="LOAD,...",
-                        help=f"the loads to run, out of {','.join(loads(1))} (default: the first four)")
-    parser.add_argument("--grpc-clients", type=lambda text: text.split(","), default=GRPC_CLIENTS, metavar="CLIENT,...",
-                        help=f"the gRPC clients to run each load with, out of {','.join(GRPC_CLIENTS)} (default: both)")
+    parser.add_argument(
+        "--clients",
+        type=positive,
+        default=64,
+        metavar="N",
+        help="the number of clients, each with one operation in flight (default 64)",
+    )
+    parser.add_argument(
+        "--loads",
+        type=lambda text: text.split(","),
+        default=list(loads(1))[:4],
+        metavar="LOAD,...",
+        help=f"the loads to run, out of {','.join(loads(1))} (default: the first four)",
+    )
+    parser.add_argument(
+        "--grpc-clients",
+        type=lambda text: text.split(","),
+        default=GRPC_CLIENTS,
+        metavar="CLIENT,...",
+        help=f"the gRPC clients to run each load with, out of {','.join(GRPC_CLIENTS)} (default: both)",
+    )
     parser.add_argument("--rounds", type=positive, default=5, metavar="N", help="the number of rounds (default 5)")
-    parser.add_argument("--seconds", type=positive, default=8, metavar="S", help="the duration of each measurement (default 8)")
-    parser.add_argument("--warmup-seconds", type=positive, default=2, metavar="S", help="the uncounted load before each measurement (default 2)")
+    parser.add_argument(
+        "--seconds", type=positive, default=8, metavar="S", help="the duration of each measurement (default 8)"
+    )
+    parser.add_argument(
+        "--warmup-seconds",
+        type=positive,
+        default=2,
+        metavar="S",
+        help="the uncounted load before each measurement (default 2)",
+    )
     parser.add_argument("--json", type=Path, metavar="FILE", help="write the figures of all rounds to this file")
     arguments = parser.parse_args()
     if unknown := set(arguments.loads) - set(loads(1)):

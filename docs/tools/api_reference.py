@@ -74,6 +74,7 @@ class Reference:
 
     def link_names(self, text: str) -> str:
         """Turns `Name`, `Service.Method` and `Message.field` into links."""
+
         def replace(match: re.Match[str]) -> str:
             names = [name for name in match[1].split(".") if name in self.headings]
             return self.link(match[0], names[-1]) if names else match[0]
@@ -106,7 +107,11 @@ class Reference:
         first, *rest = self.paragraphs(path)
         yield from map(wrap, [f"{label} {first}".strip(), *rest])
         rows = [
-            [f"`{field.name}`", self.field_type(message, field), self.cell((*path, DescriptorProto.FIELD_FIELD_NUMBER, index))]
+            [
+                f"`{field.name}`",
+                self.field_type(message, field),
+                self.cell((*path, DescriptorProto.FIELD_FIELD_NUMBER, index)),
+            ]
             for index, field in enumerate(message.field)
         ]
         if rows:
@@ -143,7 +148,10 @@ class Reference:
         introduction, *conventions = self.paragraphs((FileDescriptorProto.SYNTAX_FIELD_NUMBER,))
         yield wrap(introduction)
         rows = [
-            [self.link(service.name, service.name), ", ".join(self.link(method.name, method.name) for method in service.method)]
+            [
+                self.link(service.name, service.name),
+                ", ".join(self.link(method.name, method.name) for method in service.method),
+            ]
             for service in self.file.service
         ]
         yield table(["service", "methods"], rows)

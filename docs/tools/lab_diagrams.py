@@ -19,7 +19,9 @@ TRACES = ROOT / "src/lab/counterexamples"
 
 def linked_names() -> set[str]:
     pages = [ROOT / "README.md", *(ROOT / "docs").rglob("*.md")]
-    return {name for page in pages for name in re.findall(r"images/lab/([\w-]+)\.svg", page.read_text(encoding="utf-8"))}
+    return {
+        name for page in pages for name in re.findall(r"images/lab/([\w-]+)\.svg", page.read_text(encoding="utf-8"))
+    }
 
 
 def draw(build: Path, name: str) -> bytes:
@@ -32,7 +34,9 @@ def draw(build: Path, name: str) -> bytes:
     with tempfile.TemporaryDirectory() as folder:
         trace_file, output = Path(folder) / "trace.json", Path(folder) / "diagram.svg"
         trace_file.write_text(json.dumps(trace), encoding="utf-8")
-        subprocess.run([build / "parley-lab", "replay", trace_file, "--svg", output], stdout=subprocess.DEVNULL, check=True)
+        subprocess.run(
+            [build / "parley-lab", "replay", trace_file, "--svg", output], stdout=subprocess.DEVNULL, check=True
+        )
         return output.read_bytes()
 
 
@@ -43,7 +47,9 @@ def main() -> None:
     outdated = sorted(path for path in wanted | present if wanted.get(path) != present.get(path))
     if arguments.check and outdated:
         names = ", ".join(path.name for path in outdated)
-        sys.exit(f"These diagrams are missing, unused or out of date: {names}. To update them, run docs/tools/lab_diagrams.py.")
+        sys.exit(
+            f"These diagrams are missing, unused or out of date: {names}. To update them, run docs/tools/lab_diagrams.py."
+        )
     IMAGES.mkdir(exist_ok=True)
     for path in outdated:
         if path in wanted:

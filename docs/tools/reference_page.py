@@ -29,8 +29,13 @@ def parse_arguments(description: str, needs_programs: bool = False) -> argparse.
     parser = argparse.ArgumentParser(description=description)
     parser.add_argument("--check", action="store_true", help="write nothing, and fail if the page is out of date")
     if needs_programs:
-        parser.add_argument("build", type=Path, nargs="?", default=ROOT / "build/release",
-                            help="the folder with the programs (default: build/release)")
+        parser.add_argument(
+            "build",
+            type=Path,
+            nargs="?",
+            default=ROOT / "build/release",
+            help="the folder with the programs (default: build/release)",
+        )
     return parser.parse_args()
 
 

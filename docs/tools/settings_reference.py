@@ -37,8 +37,13 @@ def page(build: Path) -> Iterator[str]:
     yield INTRODUCTION
     for title in re.findall(rf"^({OPTION_TITLES}):$", text, re.MULTILINE):
         yield "## General options" if title == "Options" else f"## {title}"
-        yield table(["flag", "description", "in the settings file"],
-                    [[f"`{typed}`", help_to_markdown(about), examples.pop(typed.split()[0], "flag only")] for typed, about in rows(text, title)])
+        yield table(
+            ["flag", "description", "in the settings file"],
+            [
+                [f"`{typed}`", help_to_markdown(about), examples.pop(typed.split()[0], "flag only")]
+                for typed, about in rows(text, title)
+            ],
+        )
     if examples:
         sys.exit(f"packaging/parleyd.toml has keys for flags that parleyd --help does not list: {', '.join(examples)}")
 

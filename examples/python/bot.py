@@ -18,8 +18,14 @@ FINAL_ERRORS = ("NOT_FOUND", "PERMISSION_DENIED", "FAILED_PRECONDITION", "INVALI
 def answer(chat: services.MessageServiceStub, ping: api.Message) -> None:
     # The request id is a UUIDv7 that depends only on the ping, so the cluster ignores a repeated answer.
     request_id = uuid.UUID(int=ping.sent_at.ToMilliseconds() << 80 | 0x7000_8000 << 48 | ping.id)
-    pong = api.SendMessageRequest(body="pong", reply_to=ping.id, thread_id=ping.details.thread_id, room_id=ping.room_id,
-                                  recipient="" if ping.room_id else ping.sender, request_id=str(request_id))
+    pong = api.SendMessageRequest(
+        body="pong",
+        reply_to=ping.id,
+        thread_id=ping.details.thread_id,
+        room_id=ping.room_id,
+        recipient="" if ping.room_id else ping.sender,
+        request_id=str(request_id),
+    )
     try:
         chat.SendMessage(pong, metadata=auth, timeout=10)
     except grpc.RpcError as error:
@@ -30,7 +36,9 @@ def answer(chat: services.MessageServiceStub, ping: api.Message) -> None:
 
 def watch(chat: services.MessageServiceStub) -> None:
     cluster_id, position = position_file.read_text().split() if position_file.exists() else ("", "")
-    request = api.WatchRequest(all_events=True, cluster_id=cluster_id, after_position=int(position) if position else None)
+    request = api.WatchRequest(
+        all_events=True, cluster_id=cluster_id, after_position=int(position) if position else None
+    )
     # The timeout ends every watch after 30 seconds, and the bot then continues at the next node. So the bot does not
     # stay on a node that has frozen or has lost contact with the other nodes.
     for event in chat.Watch(request, metadata=auth, timeout=30):
@@ -47,7 +55,9 @@ def watch(chat: services.MessageServiceStub) -> None:
 
 for url in itertools.cycle(urls):
     scheme, address = url.rstrip("/").split("://")
-    with grpc.secure_channel(address, grpc.ssl_channel_credentials()) if scheme == "https" else grpc.insecure_channel(address) as channel:
+    with grpc.secure_channel(address, grpc.ssl_channel_credentials()) if scheme == "https" else grpc.insecure_channel(
+        address
+    ) as channel:
         try:
             watch(services.MessageServiceStub(channel))
         except grpc.RpcError as error:

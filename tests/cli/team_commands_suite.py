@@ -27,13 +27,27 @@ class User:
 
     def __init__(self, node, name):
         self.name = name
-        self.command = [str(BUILD / "parley"), "--servers", node.client_addresses(), "--timeout", "60", "--profile", name]
+        self.command = [
+            str(BUILD / "parley"),
+            "--servers",
+            node.client_addresses(),
+            "--timeout",
+            "60",
+            "--profile",
+            name,
+        ]
         self.environment = {"XDG_CONFIG_HOME": str(node.folder), "LANG": "C.UTF-8", "TZ": "UTC"}
         self.errors = ""
 
     def run(self, *arguments, code=0):
-        done = subprocess.run([*self.command, *map(str, arguments)], input=PASSWORD + "\n", capture_output=True, text=True,
-                              env=self.environment, timeout=TIMEOUT_S)
+        done = subprocess.run(
+            [*self.command, *map(str, arguments)],
+            input=PASSWORD + "\n",
+            capture_output=True,
+            text=True,
+            env=self.environment,
+            timeout=TIMEOUT_S,
+        )
         assert done.returncode == code, f"{arguments} exited with {done.returncode}\n{done.stdout}{done.stderr}"
         self.errors = done.stderr
         return done.stdout
@@ -45,8 +59,14 @@ class User:
     def error_with_full_disk(self, *arguments):
         """Runs a command whose standard output is unwritable, expects exit code 2, and returns the last error line."""
         with open("/dev/full", "w") as full:
-            done = subprocess.run([*self.command, *map(str, arguments)], stdout=full, stderr=subprocess.PIPE, text=True,
-                                  env=self.environment, timeout=TIMEOUT_S)
+            done = subprocess.run(
+                [*self.command, *map(str, arguments)],
+                stdout=full,
+                stderr=subprocess.PIPE,
+                text=True,
+                env=self.environment,
+                timeout=TIMEOUT_S,
+            )
         assert done.returncode == 2, f"{arguments} exited with {done.returncode}\n{done.stderr}"
         return done.stderr.splitlines()[-1]
 
@@ -60,7 +80,10 @@ class User:
         return [row["id"] for row in self.rows(*arguments)]
 
     def activity(self, *options):
-        return [(row["kind"].removeprefix("ACTIVITY_KIND_"), row["message"]["id"]) for row in self.rows("activity", *options)]
+        return [
+            (row["kind"].removeprefix("ACTIVITY_KIND_"), row["message"]["id"])
+            for row in self.rows("activity", *options)
+        ]
 
 
 class TeamCommands(unittest.TestCase):
@@ -91,8 +114,13 @@ class TeamCommands(unittest.TestCase):
         mention = ann.send(room, f"@{bob.name} look {HOSTILE}")
         reply = ann.send("--reply-to", question, room, "yes")
         self.assertEqual(bob.activity(), [("REPLY", reply), ("MENTION", mention)])
-        self.assertRegex(bob.run("activity"), rf"^reply +unread +\[{reply}\].*\nmention +unread +\[{mention}\].*{re.escape(ESCAPED)}\n$")
-        self.assertEqual(bob.run("activity", "--mark-read", f"{mention},999999,{mention}"), f"marked as read: {mention}\n")
+        self.assertRegex(
+            bob.run("activity"),
+            rf"^reply +unread +\[{reply}\].*\nmention +unread +\[{mention}\].*{re.escape(ESCAPED)}\n$",
+        )
+        self.assertEqual(
+            bob.run("activity", "--mark-read", f"{mention},999999,{mention}"), f"marked as read: {mention}\n"
+        )
         self.assertRegex(bob.errors, "not marked, .*: 999999;")
         retry = request_id()
         self.assertIn("marked as read any", bob.run("activity", "--mark-read", mention, "--request-id", retry))
@@ -113,8 +141,10 @@ class TeamCommands(unittest.TestCase):
         self.assertEqual(bob.run("thread", "follow", first), f"following thread [{first}]\n")
         hidden = ann.send(room, "--thread", first, "step one")
         shared = ann.send(room, "--thread", hidden, "--also-to-room", "done")
-        self.assertRegex(bob.run("thread", "show", shared),
-                         rf"^.*\(2 replies\): plan\n-- you follow .*\n.*\(in thread \[{first}\]\): step one\n.*: done\n$")
+        self.assertRegex(
+            bob.run("thread", "show", shared),
+            rf"^.*\(2 replies\): plan\n-- you follow .*\n.*\(in thread \[{first}\]\): step one\n.*: done\n$",
+        )
         self.assertEqual(bob.ids("history", room, "--hide-threads"), [first, shared])
         self.assertRegex(bob.run("activity"), rf"^thread +2 unread +\[{first}\]")
         bob.run("activity", "--mark-read", first)
@@ -137,7 +167,10 @@ class TeamCommands(unittest.TestCase):
         first = ann.send(room, "secret")
         bob.run("join", room)
         ann.send(room, "--thread", first, "visible")
-        self.assertRegex(bob.run("thread", "show", first), rf"^\[{first}\] \(1 reply\) the first .* before you joined\n.*: visible\n$")
+        self.assertRegex(
+            bob.run("thread", "show", first),
+            rf"^\[{first}\] \(1 reply\) the first .* before you joined\n.*: visible\n$",
+        )
 
     def test_a_link_identifies_a_message_that_can_be_saved(self):
         ann, bob = self.ann, self.bob
@@ -190,7 +223,9 @@ class TeamCommands(unittest.TestCase):
         ann.run("group", bob.name, cy.name)
         with_new_account = ann.send(f"{bob.name},{cy.name}", "second")
         names = re.findall(r"(?m)^(.+?) +\d members, group", ann.run("rooms", "--joined"))
-        self.assertCountEqual([ann.ids("history", name) for name in names], [[with_deleted_account], [with_new_account]])
+        self.assertCountEqual(
+            [ann.ids("history", name) for name in names], [[with_deleted_account], [with_new_account]]
+        )
 
     def test_option_after_a_double_dash_is_sent_without_a_warning(self):
         self.ann.run("send", self.room, "--", "try", "--thread", 1)
@@ -203,29 +238,35 @@ class TeamCommands(unittest.TestCase):
         for arguments in (("room", "create"), ("room", "archive"), ("leave",)):
             ann.run(*arguments, "abandoned")
         for user, arguments, code, explanation in (
-                (ann, ("room", "unmute", room), 2, "did you mean mute --undo?"),
-                (ann, ("me", "--name", "Ann", "Smith"), 2, "put it in quotes"),
-                (ann, ("history", room[1:]), 1, f"write '{room}'"),
-                (admin, ("history", room), 1, "add --preview"),
-                (ann, ("join", "abandoned"), 1, "is archived and has no active members"),
-                (ann, ("search", "after:2026-02-30"), 1, '"2026-02-30" is not a valid date'),
-                (ann, ("history", "erased-1"), 1, "inbox lists the messages from deleted accounts"),
-                (ann, ("send", room, "hi", "--thread", 1), 0, "--thread was sent as part of the text"),
-                (ann, ("send", room, "--file", __file__, "see", "--reply-to", 1), 0, "--reply-to was sent as part of the text"),
-                (ann, ("send", room, "so", "--", "yes", "--thread", 1), 0, "--thread was sent as part of the text"),
-                (admin, ("admin", "limits", "--file", "2GB"), 1, "--file must be at most 1 GiB"),
-                (admin, ("admin", "login-policy", "--max-session-hours", "7d"), 2, "hours from 1 to 8760, or off"),
-                (admin, ("admin", "push", "--failures"), 0, "no failed pushes"),
-                (admin, ("admin", "erase", bob.name, "--keep-messages"), 2, f"the existing account {bob.name}"),
-                (ann, ("leave", f"{bob.name},nobody"), 1, "nobody: Account does not exist"),
-                (bob, ("leave", f"{ann.name},outsider-bot"), 1, "not in a group with exactly these users"),
-                (ann, ("room", "add", f"{bob.name},{admin.name}", bob.name), 1, "open another group"),
-                (admin, ("admin", "revoke", 999_999), 1, "no valid link has the id 999999"),
-                (admin, ("admin", "bot", "create", "b" * 30), 1, "1 to 28 characters before its ending"),
-                (admin, ("admin", "bot", "remove-room", "outsider", room), 0, "was not a member"),
-                (admin, ("admin", "retention", "default", "--room", room), 0, "follows the chat's period"),
-                (admin, ("admin", "erase", bob.name, "--account-id", 1, "--keep-messages", "--yes"), 1, "the same account"),
-                (admin, ("admin", "disable", bob.name), 0, f"make-member {bob.name}")):
+            (ann, ("room", "unmute", room), 2, "did you mean mute --undo?"),
+            (ann, ("me", "--name", "Ann", "Smith"), 2, "put it in quotes"),
+            (ann, ("history", room[1:]), 1, f"write '{room}'"),
+            (admin, ("history", room), 1, "add --preview"),
+            (ann, ("join", "abandoned"), 1, "is archived and has no active members"),
+            (ann, ("search", "after:2026-02-30"), 1, '"2026-02-30" is not a valid date'),
+            (ann, ("history", "erased-1"), 1, "inbox lists the messages from deleted accounts"),
+            (ann, ("send", room, "hi", "--thread", 1), 0, "--thread was sent as part of the text"),
+            (
+                ann,
+                ("send", room, "--file", __file__, "see", "--reply-to", 1),
+                0,
+                "--reply-to was sent as part of the text",
+            ),
+            (ann, ("send", room, "so", "--", "yes", "--thread", 1), 0, "--thread was sent as part of the text"),
+            (admin, ("admin", "limits", "--file", "2GB"), 1, "--file must be at most 1 GiB"),
+            (admin, ("admin", "login-policy", "--max-session-hours", "7d"), 2, "hours from 1 to 8760, or off"),
+            (admin, ("admin", "push", "--failures"), 0, "no failed pushes"),
+            (admin, ("admin", "erase", bob.name, "--keep-messages"), 2, f"the existing account {bob.name}"),
+            (ann, ("leave", f"{bob.name},nobody"), 1, "nobody: Account does not exist"),
+            (bob, ("leave", f"{ann.name},outsider-bot"), 1, "not in a group with exactly these users"),
+            (ann, ("room", "add", f"{bob.name},{admin.name}", bob.name), 1, "open another group"),
+            (admin, ("admin", "revoke", 999_999), 1, "no valid link has the id 999999"),
+            (admin, ("admin", "bot", "create", "b" * 30), 1, "1 to 28 characters before its ending"),
+            (admin, ("admin", "bot", "remove-room", "outsider", room), 0, "was not a member"),
+            (admin, ("admin", "retention", "default", "--room", room), 0, "follows the chat's period"),
+            (admin, ("admin", "erase", bob.name, "--account-id", 1, "--keep-messages", "--yes"), 1, "the same account"),
+            (admin, ("admin", "disable", bob.name), 0, f"make-member {bob.name}"),
+        ):
             with self.subTest(arguments):
                 self.assertIn(explanation, user.run(*arguments, code=code) + user.errors)
 
@@ -233,20 +274,33 @@ class TeamCommands(unittest.TestCase):
         self.ann.run("me", "--name", "Anna Schmidt")
         lunch = self.ann.send(self.room, "lunch")
         self.assertIn(f"[{lunch}]", self.bob.run("search", "lunch", "from:Anna Schmidt"))
-        self.assertIn(f"[{lunch}]", self.bob.run("search", f"from:{self.ann.name} lunch"), "a whole query in one argument")
+        self.assertIn(
+            f"[{lunch}]", self.bob.run("search", f"from:{self.ann.name} lunch"), "a whole query in one argument"
+        )
         self.bob.run("me", "--name", f"{self.ann.name} lunch")
-        self.assertIn(f"[{lunch}]", self.bob.run("search", f"from:{self.ann.name} lunch"), "an account name takes precedence")
+        self.assertIn(
+            f"[{lunch}]", self.bob.run("search", f"from:{self.ann.name} lunch"), "an account name takes precedence"
+        )
         full_name = f"{self.ann.name.capitalize()} Schmidt"
         self.ann.run("me", "--name", full_name)
-        self.assertIn(f"[{lunch}]", self.bob.run("search", f"from:{full_name}"), "the first name is also an account name")
+        self.assertIn(
+            f"[{lunch}]", self.bob.run("search", f"from:{full_name}"), "the first name is also an account name"
+        )
         self.assertIn(f"[{lunch}]", self.bob.run("search", "lunch", f"from:{full_name.lower()}"))
 
     def test_chat_explains_a_room_name_without_its_hash_sign(self):
         ours, theirs = pty.openpty()
         self.addCleanup(os.close, ours)
         self.addCleanup(os.close, theirs)
-        done = subprocess.run([*self.ann.command, "chat", self.room[1:]], stdin=theirs, stdout=theirs, stderr=subprocess.PIPE,
-                              text=True, env=self.ann.environment, timeout=TIMEOUT_S)
+        done = subprocess.run(
+            [*self.ann.command, "chat", self.room[1:]],
+            stdin=theirs,
+            stdout=theirs,
+            stderr=subprocess.PIPE,
+            text=True,
+            env=self.ann.environment,
+            timeout=TIMEOUT_S,
+        )
         self.assertEqual(done.returncode, 1)
         self.assertIn(f"write '{self.room}'", done.stderr)
 
@@ -255,27 +309,38 @@ class TeamCommands(unittest.TestCase):
         token = admin.rows("admin", "bot", "create", "printer")[0]["position"]
         incoming = ("hook", "incoming", self.room, "--bot", "printer")
         hook = admin.rows("admin", *incoming)[0]["position"]
-        for arguments, advice in ((("bot", "create", "unprinted"), "admin bot rotate"),
-                                  (("bot", "token", "printer"), "admin bot rotate"),
-                                  (("bot", "rotate", "printer", token), "same command again"),
-                                  (incoming, "admin hook rotate"),
-                                  (("hook", "rotate", hook), "same command again")):
+        for arguments, advice in (
+            (("bot", "create", "unprinted"), "admin bot rotate"),
+            (("bot", "token", "printer"), "admin bot rotate"),
+            (("bot", "rotate", "printer", token), "same command again"),
+            (incoming, "admin hook rotate"),
+            (("hook", "rotate", hook), "same command again"),
+        ):
             with self.subTest(arguments):
-                self.assertRegex(admin.error_with_full_disk("admin", *arguments), f"succeeded, but .* secret is lost; .*{advice}")
+                self.assertRegex(
+                    admin.error_with_full_disk("admin", *arguments), f"succeeded, but .* secret is lost; .*{advice}"
+                )
         error = json.loads(admin.error_with_full_disk("--json", "admin", "bot", "token", "printer"))
         self.assertEqual(error["details"], [{"reason": "USAGE"}], "the write must not be reported as refused")
 
     def test_prompts_stay_out_of_the_json_on_standard_error(self):
         for arguments, typed, prompt, reason in (
-                (("admin", "erase", self.bob.name, "--keep-messages"), b"no\n", b"Type yes", "NOT_CONFIRMED"),
-                (("setup", "--config", self.folder / "unused.toml", "--join", "-"), b"\x04", b"Paste the line", "USAGE")):
+            (("admin", "erase", self.bob.name, "--keep-messages"), b"no\n", b"Type yes", "NOT_CONFIRMED"),
+            (("setup", "--config", self.folder / "unused.toml", "--join", "-"), b"\x04", b"Paste the line", "USAGE"),
+        ):
             with self.subTest(arguments):
                 ours, theirs = pty.openpty()
                 self.addCleanup(os.close, ours)
                 self.addCleanup(os.close, theirs)
                 os.write(ours, typed)
-                done = subprocess.run(["setsid", "--ctty", "--wait", *self.admin.command, "--json", *arguments], stdin=theirs,
-                                      capture_output=True, text=True, env=self.admin.environment, timeout=TIMEOUT_S)
+                done = subprocess.run(
+                    ["setsid", "--ctty", "--wait", *self.admin.command, "--json", *arguments],
+                    stdin=theirs,
+                    capture_output=True,
+                    text=True,
+                    env=self.admin.environment,
+                    timeout=TIMEOUT_S,
+                )
                 self.assertRegex(done.stderr, r"^\{.*\}\n$")
                 self.assertEqual(json.loads(done.stderr)["details"][0]["reason"], reason)
                 screen = bytearray()
@@ -283,6 +348,7 @@ class TeamCommands(unittest.TestCase):
                 def shows_prompt():
                     screen.extend(os.read(ours, 4_096) if select.select([ours], [], [], 0)[0] else b"")
                     return prompt in screen
+
                 wait_until(shows_prompt, "the terminal shows the prompt")
 
     def test_history_starts_at_a_date_and_previews_a_room(self):
@@ -302,7 +368,9 @@ class TeamCommands(unittest.TestCase):
         self.admin.run("join", room)
         ann.send(room, "three")
         for options in ((), ("--limit", 2)):
-            self.assertRegex(bob.run("history", room, "--joins", *options), f": two\n-- .* {self.admin.name} joined\n.*: three\n$")
+            self.assertRegex(
+                bob.run("history", room, "--joins", *options), f": two\n-- .* {self.admin.name} joined\n.*: three\n$"
+            )
 
     def test_new_accounts_join_default_rooms_and_invitation_rooms(self):
         operator = ("admin", "--data", self.folder / "n1")
@@ -316,15 +384,20 @@ class TeamCommands(unittest.TestCase):
         link = self.admin.run(*operator, "invite", "--room", "secret").strip()
         self.assertIn("joins #secret", self.admin.run(*operator, "links"))
         guest = self.register("guest", "--invitation", link)
-        wait_until(lambda: {"#" + row["name"] for row in guest.rows("rooms", "--joined")} == {self.room, "#secret"},
-                   "the guest is in both rooms")
+        wait_until(
+            lambda: {"#" + row["name"] for row in guest.rows("rooms", "--joined")} == {self.room, "#secret"},
+            "the guest is in both rooms",
+        )
 
     def test_send_warns_about_mentions_that_notify_nobody(self):
         ann, bob, room = self.ann, self.bob, self.room
         bob.run("send", room, f"@{ann.name}. and @{bob.name}, not `@code` or me@example.org")
         self.assertEqual(bob.errors, "")
         bob.run("send", room, f"@{self.admin.name} @nobody @all @here")
-        self.assertRegex(bob.errors, f"^.*@{self.admin.name} was not notified.*\n.*@nobody .*no account.*\n.*@all .*owners.*\n.*@here .*\n$")
+        self.assertRegex(
+            bob.errors,
+            f"^.*@{self.admin.name} was not notified.*\n.*@nobody .*no account.*\n.*@all .*owners.*\n.*@here .*\n$",
+        )
         ann.send(room, "@nobody")
         self.assertEqual(json.loads(ann.errors)["warning"]["reason"], "MENTION_MISSED")
 
@@ -334,7 +407,9 @@ class TeamCommands(unittest.TestCase):
         Returns a function that lists the texts that have caused a notification since that function was last called.
         """
         ours, theirs = pty.openpty()
-        process = subprocess.Popen([*user.command, "watch", "--notify"], stdout=theirs, stderr=theirs, env=user.environment)
+        process = subprocess.Popen(
+            [*user.command, "watch", "--notify"], stdout=theirs, stderr=theirs, env=user.environment
+        )
         os.close(theirs)
         for step in (lambda: os.close(ours), process.wait, process.kill):
             self.addCleanup(step)
@@ -345,6 +420,7 @@ class TeamCommands(unittest.TestCase):
             def has_appeared():
                 screen.extend(os.read(ours, 65_536) if select.select([ours], [], [], 0)[0] else b"")
                 return text.encode() in screen
+
             wait_until(has_appeared, f"the terminal shows {text!r}")
             return screen.decode()
 
@@ -355,6 +431,7 @@ class TeamCommands(unittest.TestCase):
             screen = read_until(": marker")
             self.assertNotIn("unknown event", screen)
             return re.findall(r"\x1b]777;notify;Parley;\w+: (.*?)\a\a", screen)
+
         read_until("watching at")
         return notifications
 
@@ -382,7 +459,7 @@ class TeamCommands(unittest.TestCase):
 
     def test_watch_notifies_when_an_edit_mentions_everyone_in_a_large_room(self):
         ann, bob, room = self.ann, self.bob, self.room
-        room_id, = (row["id"] for row in bob.rows("rooms") if row["name"] == room[1:])
+        (room_id,) = (row["id"] for row in bob.rows("rooms") if row["name"] == room[1:])
         for number in range(300):
             write(self.node, "RoomService/JoinRoom", register(self.node, f"{ann.name}-member{number}"), roomId=room_id)
         notifications = self.watch_notifications(bob)

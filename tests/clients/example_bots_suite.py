@@ -22,14 +22,18 @@ class ExampleBot:
     def __init__(self, folder: Path, environment: dict[str, str]) -> None:
         self.folder, self.environment = folder, environment
         self.name, self.position_file, self.log_file = f"{folder.name}-bot", folder / "position", folder / "log"
-        self.build_script, run_script = re.findall(r"^```sh\n(.*?)^```", (folder / "README.md").read_text(), re.MULTILINE | re.DOTALL)
+        self.build_script, run_script = re.findall(
+            r"^```sh\n(.*?)^```", (folder / "README.md").read_text(), re.MULTILINE | re.DOTALL
+        )
         # The README's last command starts the bot. The test replaces its URLs.
         self.command = [word for word in run_script.splitlines()[-1].split() if "://" not in word]
         self.process: subprocess.Popen[bytes] | None = None
 
     def start(self, urls: list[str]) -> None:
         with self.log_file.open("ab") as log:
-            self.process = subprocess.Popen([*self.command, *urls], cwd=self.folder, env=self.environment, stdout=log, stderr=log)
+            self.process = subprocess.Popen(
+                [*self.command, *urls], cwd=self.folder, env=self.environment, stdout=log, stderr=log
+            )
 
     def kill(self) -> None:
         if self.process:
@@ -53,7 +57,9 @@ class ExampleBots(IntegrationTest):
         token = self.call("IntegrationService/CreateBotToken", self.ann, botId=bot)["token"]
         example = ExampleBot(folder, self.client_environment() | {"PARLEY_TOKEN": token})
         # npm_config_update_notifier=false keeps npm from asking its registry for a newer version of itself.
-        self.run_client("env", f"--chdir={folder}", "npm_config_update_notifier=false", "sh", "-ec", example.build_script)
+        self.run_client(
+            "env", f"--chdir={folder}", "npm_config_update_notifier=false", "sh", "-ec", example.build_script
+        )
         self.addCleanup(example.kill)
         return example
 
@@ -62,8 +68,11 @@ class ExampleBots(IntegrationTest):
 
     def answered(self, bot: ExampleBot, **conversation: object) -> Counter[int]:
         """Counts the bot's answers to each message."""
-        return Counter(int(message["details"]["replyTo"]["messageId"]) for message in self.messages(**conversation)
-                       if (message["sender"], message["body"]) == (bot.name, "pong"))
+        return Counter(
+            int(message["details"]["replyTo"]["messageId"])
+            for message in self.messages(**conversation)
+            if (message["sender"], message["body"]) == (bot.name, "pong")
+        )
 
     def test_each_ping_is_answered_once_across_a_killed_node_and_a_restart(self) -> None:
         self.start_chat(3)
@@ -71,7 +80,10 @@ class ExampleBots(IntegrationTest):
         (self.folder / "proto").symlink_to(ROOT / "proto")
         bots = [self.build_bot(language) for language in LANGUAGES]
         leader = wait_until(self.nodes.leader, "all nodes follow one leader")
-        urls = [f"https://127.0.0.1:{self.nodes.client[node]}" for node in sorted(self.nodes.ids, key=lambda node: node != leader)]
+        urls = [
+            f"https://127.0.0.1:{self.nodes.client[node]}"
+            for node in sorted(self.nodes.ids, key=lambda node: node != leader)
+        ]
         for bot in bots:
             bot.start(urls)
         wait_until(lambda: all(bot.position() for bot in bots), "the bots watch the leader")
@@ -98,11 +110,17 @@ class ExampleBots(IntegrationTest):
         for bot, direct_ping in zip(bots, direct_pings):
             self.assertEqual(self.answered(bot, conversationId=self.rooms[0]), Counter(pings), bot.name)
             self.assertEqual(self.answered(bot, peer=bot.name), Counter([direct_ping]), bot.name)
-            self.assertEqual(bot.log_file.read_text().count("cannot answer"), 1, "only the ping in the archived room has no answer")
+            self.assertEqual(
+                bot.log_file.read_text().count("cannot answer"), 1, "only the ping in the archived room has no answer"
+            )
 
     def test_typescript_example_asks_for_the_packages_that_it_is_tested_with(self) -> None:
-        example, tested = ({**package["dependencies"], **package["devDependencies"]} for package in (
-            json.loads((ROOT / folder / "package.json").read_text()) for folder in ("examples/typescript", "web")))
+        example, tested = (
+            {**package["dependencies"], **package["devDependencies"]}
+            for package in (
+                json.loads((ROOT / folder / "package.json").read_text()) for folder in ("examples/typescript", "web")
+            )
+        )
         self.assertEqual(example, {name: tested[name] for name in example})
 
 

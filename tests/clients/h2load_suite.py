@@ -27,8 +27,21 @@ class H2load(unittest.TestCase):
     def load(self, path: str, *options: str) -> None:
         """Runs h2load while sending messages, and checks that all its requests succeed."""
         h2load = subprocess.Popen(
-            ["h2load", "-n", str(REQUESTS), "-c", "50", "-N", str(TIMEOUT_S), *options,
-             f"http://127.0.0.1:{self.node.client[1]}{path}"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            [
+                "h2load",
+                "-n",
+                str(REQUESTS),
+                "-c",
+                "50",
+                "-N",
+                str(TIMEOUT_S),
+                *options,
+                f"http://127.0.0.1:{self.node.client[1]}{path}",
+            ],
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
         with h2load:
             sent = 0
             while h2load.poll() is None or sent == 0:
@@ -51,8 +64,14 @@ class H2load(unittest.TestCase):
         empty = Path(self.folder, "empty message")
         empty.write_bytes(bytes(5))
         headers = (f"authorization: Bearer {self.token}", "content-type: application/grpc", "te: trailers")
-        self.load("/parley.v1.MessageService/GetUnreadCounts", "-m", "50", "-d", str(empty),
-                  *(f"--header={header}" for header in headers))
+        self.load(
+            "/parley.v1.MessageService/GetUnreadCounts",
+            "-m",
+            "50",
+            "-d",
+            str(empty),
+            *(f"--header={header}" for header in headers),
+        )
         self.assertEqual(REQUESTS, self.successful_calls("GetUnreadCounts"))
 
 

@@ -21,12 +21,14 @@ Code = grpc.StatusCode
 
 class User:
     """A new account, whose calls all use one channel."""
+
     numbers = itertools.count(1)
 
     def __init__(self, channel: grpc.Channel):
         self.name = f"person-{next(self.numbers)}"
         created = v1_grpc.AccountServiceStub(channel).CreateAccount(
-            v1.CreateAccountRequest(name=self.name, password="a password"), timeout=TIMEOUT_S)
+            v1.CreateAccountRequest(name=self.name, password="a password"), timeout=TIMEOUT_S
+        )
         self.token = ("authorization", f"Bearer {created.token}")
         self.channel = channel
         self.messages = v1_grpc.MessageServiceStub(channel)
@@ -89,8 +91,14 @@ class PythonGrpc(unittest.TestCase):
     def test_message_reaches_the_recipients_watch(self) -> None:
         alice, bob = User(self.channel()), User(self.channel())
         events = bob.watch()
-        sent = alice.call("SendMessage", ("trace-bin", b"\0\xff"), ("note", "one"), ("note", "two"),
-                          recipient=bob.name, body="grüß dich 👋")
+        sent = alice.call(
+            "SendMessage",
+            ("trace-bin", b"\0\xff"),
+            ("note", "one"),
+            ("note", "two"),
+            recipient=bob.name,
+            body="grüß dich 👋",
+        )
         self.assertEqual("grüß dich 👋", sent.result().message.body)
         self.assertEqual("grüß dich 👋", next(bodies(events)))
         self.assertEqual(1, bob.call("GetUnreadCounts").result().total)
@@ -142,18 +150,30 @@ class PythonGrpc(unittest.TestCase):
             self.assertEqual(reason, error_info(self.assert_fails(Code.INVALID_ARGUMENT, call.result)).reason)
         self.assert_fails(Code.INVALID_ARGUMENT, alice.call("GetUnreadCounts", ("note", "x" * 20_000)).result)
         self.assertEqual(0, alice.call("GetUnreadCounts").result().total)
-        self.assertEqual(connections + 1, self.metric("parley_http_connections_total"), "the only new connection must be the one that reads this metric")
+        self.assertEqual(
+            connections + 1,
+            self.metric("parley_http_connections_total"),
+            "the only new connection must be the one that reads this metric",
+        )
 
     def test_requests_may_be_compressed_with_gzip(self) -> None:
         channel = self.channel(("grpc.default_compression_algorithm", grpc.Compression.Gzip))
         alice = User(channel)
-        self.assertEqual("x" * 10_000, alice.call("SendMessage", recipient=alice.name, body="x" * 10_000).result().message.body)
+        self.assertEqual(
+            "x" * 10_000, alice.call("SendMessage", recipient=alice.name, body="x" * 10_000).result().message.body
+        )
 
         def reflect(host: str) -> list[str]:
             request = reflection.ServerReflectionRequest(host=host, list_services="")
-            return [answer.valid_host for answer in reflection_grpc.ServerReflectionStub(channel).ServerReflectionInfo(iter([request]))]
+            return [
+                answer.valid_host
+                for answer in reflection_grpc.ServerReflectionStub(channel).ServerReflectionInfo(iter([request]))
+            ]
+
         self.assertEqual(["x" * 1_000], reflect("x" * 1_000))
-        self.assertEqual("REQUEST_TOO_LARGE", error_info(self.assert_fails(Code.INVALID_ARGUMENT, reflect, "x" * 10_000)).reason)
+        self.assertEqual(
+            "REQUEST_TOO_LARGE", error_info(self.assert_fails(Code.INVALID_ARGUMENT, reflect, "x" * 10_000)).reason
+        )
 
     def test_other_compression_is_rejected_with_a_reason(self) -> None:
         channel = self.channel(("grpc.default_compression_algorithm", grpc.Compression.Deflate))
@@ -183,8 +203,10 @@ class PythonGrpc(unittest.TestCase):
     def test_client_without_proto_files_can_call_through_reflection(self) -> None:
         """Gets the API's description from the reflection service and makes a call with it, as grpcurl does."""
         channel = self.channel()
-        requests = [reflection.ServerReflectionRequest(list_services="*"),
-                    reflection.ServerReflectionRequest(file_containing_symbol="parley.v1.AccountService")]
+        requests = [
+            reflection.ServerReflectionRequest(list_services="*"),
+            reflection.ServerReflectionRequest(file_containing_symbol="parley.v1.AccountService"),
+        ]
         reflection_info = reflection_grpc.ServerReflectionStub(channel).ServerReflectionInfo
         listed, described = reflection_info(iter(requests), timeout=TIMEOUT_S)
         self.assertIn("parley.v1.AccountService", [service.name for service in listed.list_services_response.service])
@@ -194,8 +216,9 @@ class PythonGrpc(unittest.TestCase):
         pool = descriptor_pool.DescriptorPool(files)
         method = pool.FindServiceByName("parley.v1.AccountService").FindMethodByName("CreateAccount")
         type_of = message_factory.MessageFactory(pool).GetPrototype
-        create = channel.unary_unary("/parley.v1.AccountService/CreateAccount",
-                                     response_deserializer=type_of(method.output_type).FromString)
+        create = channel.unary_unary(
+            "/parley.v1.AccountService/CreateAccount", response_deserializer=type_of(method.output_type).FromString
+        )
         request = json_format.ParseDict({"name": "reflected", "password": "a password"}, type_of(method.input_type)())
         self.assertEqual("reflected", create(request.SerializeToString(), timeout=TIMEOUT_S).account.name)
 

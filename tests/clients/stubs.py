@@ -13,10 +13,21 @@ GRPC = Path("/usr/share/grpc-proto/grpc")
 
 with tempfile.TemporaryDirectory() as _folder:
     subprocess.run(
-        ["protoc", f"-I{API}", f"-I{GRPC / 'health' / 'v1'}", f"-I{GRPC / 'reflection' / 'v1alpha'}",
-         f"--plugin=protoc-gen-grpc={shutil.which('grpc_python_plugin')}", f"--grpc_out={_folder}",
-         f"--python_out={_folder}",
-         "parley/v1/api.proto", "parley/internal/v1/rpc_status.proto", "health.proto", "reflection.proto"], check=True)
+        [
+            "protoc",
+            f"-I{API}",
+            f"-I{GRPC / 'health' / 'v1'}",
+            f"-I{GRPC / 'reflection' / 'v1alpha'}",
+            f"--plugin=protoc-gen-grpc={shutil.which('grpc_python_plugin')}",
+            f"--grpc_out={_folder}",
+            f"--python_out={_folder}",
+            "parley/v1/api.proto",
+            "parley/internal/v1/rpc_status.proto",
+            "health.proto",
+            "reflection.proto",
+        ],
+        check=True,
+    )
     sys.path.insert(0, _folder)
     v1 = import_module("parley.v1.api_pb2")
     v1_grpc = import_module("parley.v1.api_pb2_grpc")

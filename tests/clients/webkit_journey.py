@@ -43,15 +43,19 @@ class Journey:
         self.wait.until(lambda browser: browser.find_element(By.XPATH, xpath).click() is None, xpath)
 
     def expect_text(self, selector, text):
-        self.wait.until(lambda browser: text in browser.find_element(By.CSS_SELECTOR, selector).get_property("innerText"),
-                        f"{selector} shows {text}")
+        self.wait.until(
+            lambda browser: text in browser.find_element(By.CSS_SELECTOR, selector).get_property("innerText"),
+            f"{selector} shows {text}",
+        )
 
     def send(self, text):
         self.find(".composer textarea").send_keys(text + Keys.ENTER)
 
     def expect_sent(self, count):
         sent = "[data-mark='committed'], [data-mark='read']"
-        self.wait.until(lambda browser: len(browser.find_elements(By.CSS_SELECTOR, sent)) == count, f"{count} messages are sent")
+        self.wait.until(
+            lambda browser: len(browser.find_elements(By.CSS_SELECTOR, sent)) == count, f"{count} messages are sent"
+        )
 
     def register(self):
         self.browser.get(f"http://127.0.0.1:{self.cluster.http[self.first_node]}/")
@@ -73,7 +77,10 @@ class Journey:
         self.click_when_found("//button[contains(@class, 'activity-item') and contains(., 'Mention')]")
         self.expect_text(".thread-panel", "is Friday possible?")
         self.find(".thread-panel .composer textarea").send_keys("It is" + Keys.ENTER)
-        wait_until(lambda: as_bob("MessageService/ListMessages", threadId=thread)["messages"][-1]["body"] == "It is", "the answer is in the thread")
+        wait_until(
+            lambda: as_bob("MessageService/ListMessages", threadId=thread)["messages"][-1]["body"] == "It is",
+            "the answer is in the thread",
+        )
         self.find(".thread-close").click()
 
     def chat(self):
@@ -94,7 +101,9 @@ class Journey:
     def open_file(self):
         chat = self.browser.current_window_handle
         self.find("[role=log] .file-open").click()
-        self.browser.switch_to.window(self.wait.until(lambda browser: set(browser.window_handles) - {chat}, "a new tab").pop())
+        self.browser.switch_to.window(
+            self.wait.until(lambda browser: set(browser.window_handles) - {chat}, "a new tab").pop()
+        )
         self.expect_text("body", NOTES)
         self.browser.close()
         self.browser.switch_to.window(chat)
@@ -106,7 +115,8 @@ class Journey:
         The node would still accept the old link. The test therefore also checks that the web app opened an empty tab
         by script, which it does only in order to load a newly fetched link there.
         """
-        self.browser.execute_script("""
+        self.browser.execute_script(
+            """
             const open = window.open.bind(window);
             window.tabsOpenedByScript = 0;
             window.open = (...parameters) => { ++window.tabsOpenedByScript; return open(...parameters); };
@@ -114,13 +124,16 @@ class Journey:
             addEventListener('click', () => {
               Date.now = () => now() + 3_600_000;
               setTimeout(() => { Date.now = now; });
-            }, { capture: true, once: true });""")
+            }, { capture: true, once: true });"""
+        )
         self.open_file()
         assert self.browser.execute_script("return window.tabsOpenedByScript") == 1, "the web app used the expired link"
 
     def fail_over(self):
-        wait_until(lambda: self.browser.execute_script("return JSON.parse(localStorage['parley.nodes'] ?? '[]').length") == 3,
-                   "the web app knows all nodes")
+        wait_until(
+            lambda: self.browser.execute_script("return JSON.parse(localStorage['parley.nodes'] ?? '[]').length") == 3,
+            "the web app knows all nodes",
+        )
         killed = self.cluster.running.pop(self.first_node)
         killed.kill()
         killed.wait()
@@ -134,16 +147,29 @@ class Journey:
         self.browser.save_screenshot(str(self.cluster.build / "webkit.png"))
 
     def check_what_bob_received(self):
-        messages = list(self.cluster.pages("MessageService/ListMessages", "messages", self.bob, self.survivor, peer="ann"))
+        messages = list(
+            self.cluster.pages("MessageService/ListMessages", "messages", self.bob, self.survivor, peer="ann")
+        )
         bodies = [message["body"] for message in messages]
         assert bodies == ["Hello, Ann", "Hello, Bob", "My notes", "Still here", "So am I"], bodies
         file = messages[2]["details"]["files"][0]["id"]
-        content = self.cluster.request(self.survivor, "GET", f"/files/{file}", None, {"Authorization": f"Bearer {self.bob}"})[2]
+        content = self.cluster.request(
+            self.survivor, "GET", f"/files/{file}", None, {"Authorization": f"Bearer {self.bob}"}
+        )[2]
         assert content == NOTES.encode(), content
 
     def run(self):
-        for step in (self.register, self.answer_mention_in_thread, self.chat, self.send_file, self.fail_over, self.take_screenshot,
-                     self.open_file, self.open_file_with_expired_link, self.check_what_bob_received):
+        for step in (
+            self.register,
+            self.answer_mention_in_thread,
+            self.chat,
+            self.send_file,
+            self.fail_over,
+            self.take_screenshot,
+            self.open_file,
+            self.open_file_with_expired_link,
+            self.check_what_bob_received,
+        ):
             step()
             print("ok", step.__name__, flush=True)
 
@@ -153,7 +179,9 @@ def main():
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder, Cluster(build, folder, 3) as cluster:
         cluster.start()
         # Run WebKit without a GPU or an accessibility bus, and make it report the network as online on any machine.
-        os.environ.update(HOME=folder, WEBKIT_DISABLE_COMPOSITING_MODE="1", NO_AT_BRIDGE="1", GIO_USE_NETWORK_MONITOR="base")
+        os.environ.update(
+            HOME=folder, WEBKIT_DISABLE_COMPOSITING_MODE="1", NO_AT_BRIDGE="1", GIO_USE_NETWORK_MONITOR="base"
+        )
         RemoteConnection.set_timeout(WAIT_TIMEOUT_S)
         with webdriver.WebKitGTK(port=free_port(), service_log_path=build / "webkit.log") as browser:
             try:

@@ -43,8 +43,9 @@ class Clone:
         self.run("cmake", "--preset", "release")
 
     def run(self, *command):
-        done = subprocess.run(command, cwd=self.folder, env=self.environment, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        done = subprocess.run(
+            command, cwd=self.folder, env=self.environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
+        )
         if done.returncode != 0:
             raise RuntimeError(done.stdout)
         return done.stdout

@@ -10,8 +10,13 @@ DELETED = "deleted-content"
 AWKWARD_TEXT = 'two\nlines, "quotes", a \\, a NUL \0, \u2028 and 👩‍👩‍👧‍👦'
 # The first two chunks are equal, and the first chunk is also the whole of another file.
 PLAN = random.Random(1).randbytes(CHUNK_BYTES) * 2 + random.Random(2).randbytes(1_000_000)
-FILE_CONTENTS = {"Küche: plan?.PDF": PLAN, "._start": PLAN[:CHUNK_BYTES], "empty.tar.gz": b"", "face.gif": b"GIF89a face",
-                 "room.gif": b"GIF89a room"}
+FILE_CONTENTS = {
+    "Küche: plan?.PDF": PLAN,
+    "._start": PLAN[:CHUNK_BYTES],
+    "empty.tar.gz": b"",
+    "face.gif": b"GIF89a face",
+    "room.gif": b"GIF89a room",
+}
 
 
 class SampleChat:
@@ -44,8 +49,13 @@ class SampleChat:
         content = FILE_CONTENTS[name] if content is None else content
         file = self.call(person, "FileService/CreateFile", name=name, sizeBytes=len(content))["fileId"]
         for offset in range(0, len(content), CHUNK_BYTES):
-            self.cluster.call("FileService/WriteFile", self.tokens[person], fileId=file, offsetBytes=offset,
-                              data=base64.b64encode(content[offset:offset + CHUNK_BYTES]).decode())
+            self.cluster.call(
+                "FileService/WriteFile",
+                self.tokens[person],
+                fileId=file,
+                offsetBytes=offset,
+                data=base64.b64encode(content[offset : offset + CHUNK_BYTES]).decode(),
+            )
         self.ids[name] = file
         return file
 
@@ -65,7 +75,9 @@ class SampleChat:
         self.send("reply", "bob", roomId=room, body="Yes", threadId=ids["question"])
         self.send("broadcast", "bob", roomId=room, body="All are welcome", threadId=ids["question"], alsoToRoom=True)
         self.send("quote", "bob", roomId=room, body=AWKWARD_TEXT, replyTo=ids["question"])
-        self.send("retracted", "ann", roomId=room, body=DELETED, fileIds=[self.upload("ann", "a.txt", DELETED.encode())])
+        self.send(
+            "retracted", "ann", roomId=room, body=DELETED, fileIds=[self.upload("ann", "a.txt", DELETED.encode())]
+        )
         self.call("ann", "MessageService/EditMessage", messageId=ids["retracted"], body=DELETED + " 2")
         self.call("ann", "MessageService/RetractMessage", messageId=ids["retracted"])
         files = [self.upload("ann", name) for name in ("Küche: plan?.PDF", "._start", "empty.tar.gz")]
@@ -81,7 +93,9 @@ class SampleChat:
         news = self.create_room("news", name="news", hidesPast=True)
         self.send("old news", "ann", roomId=news, body="Old news")
         self.call("bob", "RoomService/JoinRoom", roomId=news)
-        self.ids["group"] = self.call("ann", "RoomService/OpenGroup", accountIds=[self.ids["bob"], self.ids["cy"]])["roomId"]
+        self.ids["group"] = self.call("ann", "RoomService/OpenGroup", accountIds=[self.ids["bob"], self.ids["cy"]])[
+            "roomId"
+        ]
         self.send("in group", "cy", roomId=self.ids["group"], body="Goodbye")
         self.call("cy", "RoomService/LeaveRoom", roomId=self.ids["group"])
 

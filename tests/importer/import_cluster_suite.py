@@ -19,8 +19,10 @@ from soak.generated_export import ImportWithKills, write_slack
 
 def conversations_without_ids(folder):
     """Returns an export's conversations with their messages, in a form that does not depend on the cluster's ids."""
-    people, conversations, messages = ([json.loads(line) for line in (folder / f"{kind}.jsonl").read_bytes().splitlines()]
-                                       for kind in ("people", "conversations", "messages"))
+    people, conversations, messages = (
+        [json.loads(line) for line in (folder / f"{kind}.jsonl").read_bytes().splitlines()]
+        for kind in ("people", "conversations", "messages")
+    )
     # The import renames the deleted account "dee", because a newer account has that name.
     labels = {person["id"]: person["name"] + ("-2" if person["status"] == "deleted" else "") for person in people}
     messages_in = defaultdict(list)
@@ -32,7 +34,9 @@ def conversations_without_ids(folder):
         conversation.pop("default", None)
         conversation["messages"] = messages_in[conversation["id"]]
         for member in conversation["members"]:
-            member["visibleAfter"] = sum(int(each["id"]) <= int(member.get("visibleAfter", 0)) for each in conversation["messages"])
+            member["visibleAfter"] = sum(
+                int(each["id"]) <= int(member.get("visibleAfter", 0)) for each in conversation["messages"]
+            )
 
     def convert(value, key=""):
         if isinstance(value, dict):
@@ -44,8 +48,11 @@ def conversations_without_ids(folder):
             return hash((folder / value).read_bytes())
         return labels[value] if key.endswith(("Id", "Ids")) or key in ("createdFor", "hiddenFrom") else value
 
-    profiles = {labels[person["id"]]: {key: person.get(key) for key in ("displayName", "about", "bot", "picture")}
-                for person in people if labels[person["id"]] != "dee-2"}
+    profiles = {
+        labels[person["id"]]: {key: person.get(key) for key in ("displayName", "about", "bot", "picture")}
+        for person in people
+        if labels[person["id"]] != "dee-2"
+    }
     return convert(profiles), convert(conversations)
 
 
@@ -60,13 +67,19 @@ class RoundTrip(ProgramTest):
         self.parley("cluster", "export", "first", "--data", "old/n1")
         self.assertIn("made from this very chat", self.parley("import", "first", "--data", "old/n1", code=1))
         follower = new.data_folder(wait_until(new.leader, "a leader") % 3 + 1)
-        predicted, actual, repeated = (json.loads(self.parley("--json", "import", "first", "--data", follower, *options))
-                                       for options in (["--dry-run"], [], []))
+        predicted, actual, repeated = (
+            json.loads(self.parley("--json", "import", "first", "--data", follower, *options))
+            for options in (["--dry-run"], [], [])
+        )
         self.assertEqual(predicted, actual | {"dryRun": True, "nextSteps": []})
-        self.assertEqual((set(repeated["counts"].values()), repeated["alreadyImported"]), ({0}, {"people": 6, "messages": 13}))
+        self.assertEqual(
+            (set(repeated["counts"].values()), repeated["alreadyImported"]), ({0}, {"people": 6, "messages": 13})
+        )
         self.parley("cluster", "verify", "--data", follower)
         self.parley("cluster", "export", "second", "--data", follower, "--require-majority")
-        self.assertEqual(conversations_without_ids(self.folder / "second"), conversations_without_ids(self.folder / "first"))
+        self.assertEqual(
+            conversations_without_ids(self.folder / "second"), conversations_without_ids(self.folder / "first")
+        )
 
 
 class Kills(ImportWithKills):
@@ -102,7 +115,10 @@ class OneNode(ProgramTest):
         self.assertIn("no user with that name", self.run_import(SLACK, "--link", "anne=ann", code=1))
         self.assertIn("no account named bob", self.run_import(SLACK, "--link", "björn=bob", code=1))
         self.assertEqual(self.account_names(), ["ann"])
-        self.assertIn("users ann, björn share the account ann", self.run_import(SLACK, "--dry-run", "--link", "ann", "--link", "björn=ann"))
+        self.assertIn(
+            "users ann, björn share the account ann",
+            self.run_import(SLACK, "--dry-run", "--link", "ann", "--link", "björn=ann"),
+        )
         self.assertNotIn("share the account", self.run_import(SLACK, "--link", " @Ann"))
         self.run_import(SLACK)
         self.assertEqual(self.account_names(), ["ann", "bjorn"])
@@ -110,7 +126,9 @@ class OneNode(ProgramTest):
         self.assertIn("gave that user the account bjorn", self.run_import(SLACK, "--link", "björn=ann", code=1))
 
         # Reading this export always changes a message, because the message has a control character.
-        later = SLACK | {"küche/2024-01-02.json": json.dumps([{"user": "U1", "ts": "1704200000.000100", "text": "a\ab"}]).encode()}
+        later = SLACK | {
+            "küche/2024-01-02.json": json.dumps([{"user": "U1", "ts": "1704200000.000100", "text": "a\ab"}]).encode()
+        }
         # The second run adds nothing. It still lists the change, because the first run could have failed before its report.
         for _ in range(2):
             self.assertRegex(self.run_import(later), "may include some .*\n\nChanged:\n  Messages from which control")
@@ -137,8 +155,13 @@ class OneNode(ProgramTest):
         screen, terminal = os.openpty()
         self.addCleanup(os.close, screen)
         self.addCleanup(os.close, terminal)
-        importer = self.enterContext(subprocess.Popen([BUILD / "parley", "import", export, "--data", self.node.data_folder(1)],
-                                                      stdout=subprocess.DEVNULL, stderr=terminal))
+        importer = self.enterContext(
+            subprocess.Popen(
+                [BUILD / "parley", "import", export, "--data", self.node.data_folder(1)],
+                stdout=subprocess.DEVNULL,
+                stderr=terminal,
+            )
+        )
         self.addCleanup(importer.kill)
         # The importer draws its status line only once a second, so a fast import could finish without showing any
         # progress. Freeze the node in the middle of the import to prevent that.
@@ -158,9 +181,15 @@ class OneNode(ProgramTest):
         self.parley("--servers", self.node.client_addresses(), "register", "ann")
         self.run_import(SLACK, "--link", "ann")
         self.parley("send", "ann", "last")
-        watch = self.enterContext(subprocess.Popen(
-            ["timeout", str(TIMEOUT_S), BUILD / "parley", "watch", "--all", "--after", "1"], stdout=subprocess.PIPE,
-            stderr=subprocess.DEVNULL, text=True, env=os.environ | {"XDG_CONFIG_HOME": str(self.folder)}))
+        watch = self.enterContext(
+            subprocess.Popen(
+                ["timeout", str(TIMEOUT_S), BUILD / "parley", "watch", "--all", "--after", "1"],
+                stdout=subprocess.PIPE,
+                stderr=subprocess.DEVNULL,
+                text=True,
+                env=os.environ | {"XDG_CONFIG_HOME": str(self.folder)},
+            )
+        )
         self.addCleanup(watch.terminate)
         self.assertIn("history was imported", "".join(takewhile(lambda line: "last" not in line, watch.stdout)))
 
@@ -173,8 +202,11 @@ class OneNode(ProgramTest):
         self.assertIn("The chat has no admin", self.run_import(SLACK))
         self.assert_call_refused("Wrong name or password", "AccountService/LogIn", name="ann", password=PASSWORD)
         self.assert_call_refused("already_exists", "AccountService/CreateAccount", name="ann", password=PASSWORD)
-        self.assertIn("admin reset ann", self.command("sh", "-c", '"$0" admin --data n1 claim-links >/dev/full', BUILD / "parley", code=2))
-        lost_link, = self.admin("links").splitlines()
+        self.assertIn(
+            "admin reset ann",
+            self.command("sh", "-c", '"$0" admin --data n1 claim-links >/dev/full', BUILD / "parley", code=2),
+        )
+        (lost_link,) = self.admin("links").splitlines()
         self.admin("revoke", lost_link.split()[0])
         links = dict(line.split() for line in self.admin("claim-links").splitlines())
         self.assertEqual((list(links), self.admin("claim-links")), (["ann", "bjorn"], ""))
@@ -193,7 +225,9 @@ class OneNode(ProgramTest):
         token = register(self.node, "ann")
         self.admin("limits", "--cluster", "1")
         first_post = b'{"type": "direct_post", "direct_post": {"channel_members": ["ann"], "user": "ann", "create_at": 1, "message": "a"}}'
-        files = MATTERMOST | {"import.jsonl": MATTERMOST["import.jsonl"].replace(b'"create_at": 1', b'"create_at": 2') + first_post}
+        files = MATTERMOST | {
+            "import.jsonl": MATTERMOST["import.jsonl"].replace(b'"create_at": 1', b'"create_at": 2') + first_post
+        }
         self.assertIn("total size limit", self.run_import(files, "--link", "ann", code=4))
         self.assert_call_refused("being imported", "MessageService/SendMessage", token, recipient="ann", body="note")
         self.assertIn("A conversation is read-only", self.run_import(files, "--dry-run"))

@@ -7,20 +7,32 @@ import zipfile
 
 from fixtures import ROOT, ProgramTest
 
-SLACK = {name: json.dumps(content, ensure_ascii=False, indent=1).encode() for name, content in {
-    "users.json": [{"id": "U1", "name": "ann"}, {"id": "U2", "name": "björn"}],
-    "channels.json": [{"id": "C1", "name": "küche", "members": ["U1", "U2"]}],
-    "groups.json": [],
-    "küche/2024-01-01.json": [
-        {"user": "U2", "ts": "1704100000.000100", "subtype": "channel_join"},
-        {"user": "U1", "ts": "1704100001.000100", "text": "Lunch?",
-         "reactions": [{"name": "+1", "users": ["U2"]}, {"name": "our-logo", "users": ["U1", "U2"]}]},
-        {"user": "U2", "ts": "1704100002.000100", "thread_ts": "1704100001.000100", "text": "Yes"}]}.items()}
+SLACK = {
+    name: json.dumps(content, ensure_ascii=False, indent=1).encode()
+    for name, content in {
+        "users.json": [{"id": "U1", "name": "ann"}, {"id": "U2", "name": "björn"}],
+        "channels.json": [{"id": "C1", "name": "küche", "members": ["U1", "U2"]}],
+        "groups.json": [],
+        "küche/2024-01-01.json": [
+            {"user": "U2", "ts": "1704100000.000100", "subtype": "channel_join"},
+            {
+                "user": "U1",
+                "ts": "1704100001.000100",
+                "text": "Lunch?",
+                "reactions": [{"name": "+1", "users": ["U2"]}, {"name": "our-logo", "users": ["U1", "U2"]}],
+            },
+            {"user": "U2", "ts": "1704100002.000100", "thread_ts": "1704100001.000100", "text": "Yes"},
+        ],
+    }.items()
+}
 
-MATTERMOST = {"data/a/plan.txt": b"12345", "import.jsonl": b"""{"type": "version", "version": 1}
+MATTERMOST = {
+    "data/a/plan.txt": b"12345",
+    "import.jsonl": b"""{"type": "version", "version": 1}
 {"type": "user", "user": {"username": "ann"}}
 {"type": "direct_post", "direct_post": {"channel_members": ["ann"], "user": "ann", "create_at": 1, "attachments": [{"path": "a/plan.txt"}]}}
-"""}
+""",
+}
 
 
 def renamed(files, rename):
@@ -72,7 +84,8 @@ class ImportSuite(ProgramTest):
             "garbled names": renamed(SLACK, lambda name: name.encode().decode("cp437")),
             "Notepad": {name: b"\xef\xbb\xbf" + content.replace(b"\n", b"\r\n") for name, content in SLACK.items()},
             "no optional list": {name: content for name, content in SLACK.items() if name != "groups.json"},
-            "organisation": renamed(SLACK, lambda name: name.replace("users", "org_users"))}
+            "organisation": renamed(SLACK, lambda name: name.replace("users", "org_users")),
+        }
         for name, files in forms.items():
             with self.subTest(name):
                 self.assertEqual(self.report(self.zipped(files)), clean)
@@ -80,13 +93,18 @@ class ImportSuite(ProgramTest):
         # Slack's zip files have UTF-8 names without the UTF-8 flag. Python sets that flag for every non-ASCII name, so
         # write an ASCII name and patch it afterwards.
         unflagged = self.zipped(renamed(SLACK, lambda name: name.replace("ü", "__")))
-        self.assertEqual(self.report(self.edited(unflagged, lambda data: data.replace(b"k__che", "küche".encode()))), clean)
+        self.assertEqual(
+            self.report(self.edited(unflagged, lambda data: data.replace(b"k__che", "küche".encode()))), clean
+        )
 
     def test_every_form_of_a_mattermost_export_gives_the_same_report(self):
         clean = self.report(self.zipped(MATTERMOST))
         self.assertEqual((clean["format"], clean["counts"]["fileBytes"]), ("mattermost", 5))
-        for path in (self.unpacked(MATTERMOST), self.unpacked(MATTERMOST) / "import.jsonl",
-                     self.zipped(renamed(MATTERMOST, lambda name: "top/" + name.replace("import.jsonl", "bulk.json")))):
+        for path in (
+            self.unpacked(MATTERMOST),
+            self.unpacked(MATTERMOST) / "import.jsonl",
+            self.zipped(renamed(MATTERMOST, lambda name: "top/" + name.replace("import.jsonl", "bulk.json"))),
+        ):
             self.assertEqual(self.report(path), clean)
         # Extra files with misleading names must not change the detected format or the counts.
         with_extra_files = self.report(self.zipped(MATTERMOST | {"data/b/users.json": b"[]", "log.jsonl": b"{}"}))
@@ -96,11 +114,15 @@ class ImportSuite(ProgramTest):
     def test_damage_is_reported_with_the_file_and_the_cause(self):
         self.assert_refused(self.edited(self.zipped(SLACK), lambda data: data[:300]), "the zip file is incomplete")
         self.assert_refused(self.edited(self.zipped(SLACK), lambda _: b"<html>Log in"), "this is not a zip file")
-        self.assert_refused(self.edited(self.zipped(SLACK, zipfile.ZIP_STORED), lambda data: data.replace(b"Lunch", b'"unch')),
-                            "küche/2024-01-01.json: the zip file is damaged here (CRC error)")
+        self.assert_refused(
+            self.edited(self.zipped(SLACK, zipfile.ZIP_STORED), lambda data: data.replace(b"Lunch", b'"unch')),
+            "küche/2024-01-01.json: the zip file is damaged here (CRC error)",
+        )
         self.assert_refused(self.zipped(SLACK | {"users.json": b'[\n{"id": '}), "users.json, line 2: the file ends")
-        self.assert_refused(self.edited(self.zipped(MATTERMOST, zipfile.ZIP_STORED), lambda data: data.replace(b"12345", b"54321")),
-                            "data/a/plan.txt: the zip file is damaged")
+        self.assert_refused(
+            self.edited(self.zipped(MATTERMOST, zipfile.ZIP_STORED), lambda data: data.replace(b"12345", b"54321")),
+            "data/a/plan.txt: the zip file is damaged",
+        )
         self.assert_refused(self.zipped({"channels.json": b"[]"}), "users.json is missing")
         self.assert_refused(self.zipped({"notes.txt": b"hi"}), "found neither a Slack export")
         self.assert_refused(self.zipped({"inner.zip": b"PK"}), "found no export, and cannot look inside inner.zip")
@@ -116,9 +138,13 @@ class ImportSuite(ProgramTest):
         self.assert_refused(folder / "import.jsonl", "data is a symbolic link")
 
     def test_sizes_past_the_limits_are_refused(self):
-        self.assert_refused(self.zipped(SLACK | {"users.json": b" " * 101_000_000}), "users.json: the file would unpack to 101 MB")
-        self.assert_refused(self.zipped(SLACK | {"users.json": b"[{" + b" " * 32_000_000 + b"}]"}),
-                            "users.json, line 1: the JSON object that starts here does not end within the limit of 32 MB")
+        self.assert_refused(
+            self.zipped(SLACK | {"users.json": b" " * 101_000_000}), "users.json: the file would unpack to 101 MB"
+        )
+        self.assert_refused(
+            self.zipped(SLACK | {"users.json": b"[{" + b" " * 32_000_000 + b"}]"}),
+            "users.json, line 1: the JSON object that starts here does not end within the limit of 32 MB",
+        )
 
     def test_text_from_the_export_cannot_control_the_terminal(self):
         for name, code in (("\x1b[2J", 0), ("../\x1b[2J", 1)):

@@ -43,7 +43,10 @@ class Classroom(tutorial_suite.FailoverDemo):
         else:
             super().run_step(shell, step)
         if log:
-            wait_until(lambda: re.search(HAS_CAUGHT_UP, shell.run(f"touch {log[1]}; cat {log[1]}")), f"{step.command} has started")
+            wait_until(
+                lambda: re.search(HAS_CAUGHT_UP, shell.run(f"touch {log[1]}; cat {log[1]}")),
+                f"{step.command} has started",
+            )
         for pid in re.findall(r"\$\w+", step.command) if step.command.startswith("kill") else []:
             shell.run(f"wait {pid} || true")
 
@@ -67,15 +70,19 @@ class Classroom(tutorial_suite.FailoverDemo):
         self.run_step(machines[2], Step("", f"{join} --address 192.0.2.2:7601 --listen 0.0.0.0 >2.log &", ""))
         client = "parley-lab client --protocol write-to-all --servers"
         machines[3].run(f"{client} 1=192.0.2.1:7601 create-account erin secret")
-        wait_until(lambda: machines[3].run(f"{client} 2=192.0.2.2:7601 accounts") == "erin\n", "server 2 has the account")
+        wait_until(
+            lambda: machines[3].run(f"{client} 2=192.0.2.2:7601 accounts") == "erin\n", "server 2 has the account"
+        )
 
     def test_a_partition_makes_two_leaders_until_it_heals(self):
         machines = self.connect_machines()
         # These servers bypass the wrapper from open_shell(), which lengthens the call timeout. A server detects a
         # partition only when a call times out, so this test needs the short default timeout.
         for machine in machines.values():
-            machine.run(f"'{LAB}' serve --protocol bully --id $N --listen 0.0.0.0 "
-                        "--servers 192.0.2.1:7601,192.0.2.2:7601,192.0.2.3:7601 >server.log &")
+            machine.run(
+                f"'{LAB}' serve --protocol bully --id $N --listen 0.0.0.0 "
+                "--servers 192.0.2.1:7601,192.0.2.2:7601,192.0.2.3:7601 >server.log &"
+            )
 
         def wait_for_role(server, role):
             last_role = "grep -s -e 'the leader' -e follows server.log | tail -n 1"

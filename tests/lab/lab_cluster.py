@@ -28,7 +28,9 @@ class OpenClient:
     """A client process that keeps running, and executes one line at a time."""
 
     def __init__(self, command: list[str], stderr: Any = subprocess.DEVNULL) -> None:
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=stderr, text=True)
+        self.process = subprocess.Popen(
+            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=stderr, text=True
+        )
 
     def __enter__(self) -> "OpenClient":
         return self
@@ -78,6 +80,7 @@ class LabCluster:
         def is_logged() -> bool:
             assert self.running[server].poll() is None, f"server {server} has exited"
             return text in self.log(server)
+
         try:
             wait_until(is_logged, f"server {server} logs: {text}")
         except AssertionError as failure:
@@ -92,8 +95,21 @@ class LabCluster:
             flags += PATIENT
         with self.data_folder(server).with_suffix(".log").open("w") as log:
             self.running[server] = subprocess.Popen(
-                [LAB, "serve", "--protocol", self.protocol, "--id", str(server), "--data", self.data_folder(server), *flags],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                [
+                    LAB,
+                    "serve",
+                    "--protocol",
+                    self.protocol,
+                    "--id",
+                    str(server),
+                    "--data",
+                    self.data_folder(server),
+                    *flags,
+                ],
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+            )
         self.wait_for_log(server, " is ready on ")
 
     def start(self, *servers: int, flags: tuple[str, ...] = ()) -> None:
@@ -129,7 +145,9 @@ class LabCluster:
         to 3. Each user's password is USER-secret.
         """
         account = ["--user", user, "--password", f"{user}-secret"] if user else []
-        done = subprocess.run([*self.client_command(*via), "--json", *account, *words], capture_output=True, text=True, timeout=TIMEOUT_S)
+        done = subprocess.run(
+            [*self.client_command(*via), "--json", *account, *words], capture_output=True, text=True, timeout=TIMEOUT_S
+        )
         result = json.loads(done.stdout)
         code = ["done", "refused", "usage", "unavailable", "unknown"].index(result["outcome"])
         assert done.returncode == code, f"exit code {done.returncode} with {result}"

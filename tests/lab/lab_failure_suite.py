@@ -60,7 +60,9 @@ class FailureCases:
         """Server 1 acknowledges a write while it runs alone, and is killed. Server 2 then runs alone, and serves
         requests without having that write. Bully and write-to-all cannot avoid this loss.
         """
-        wait_until(lambda: self.servers.ask("accounts", via=(2,))["accounts"] == ["alice", "bob"], "server 2 has the accounts")
+        wait_until(
+            lambda: self.servers.ask("accounts", via=(2,))["accounts"] == ["alice", "bob"], "server 2 has the accounts"
+        )
         self.servers.kill(2, 3)
         first = self.send("first")
         self.servers.kill(1)
@@ -85,7 +87,9 @@ class Bully(FailureCases, LabTest):
         self.servers.wait_for_log(3, "server 3 becomes the leader")
         self.servers.wait_for_log(1, "server 1 follows server 3")
         self.servers.kill(3)
-        wait_until(lambda: self.servers.log(1).rpartition("follows ")[2].startswith("server 2"), "server 1 follows server 2")
+        wait_until(
+            lambda: self.servers.log(1).rpartition("follows ")[2].startswith("server 2"), "server 1 follows server 2"
+        )
 
 
 class WriteToAll(FailureCases, LabTest):

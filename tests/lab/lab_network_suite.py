@@ -14,7 +14,11 @@ from lab_cluster import LAB, TIMEOUT_S, LabTest, OpenClient, free_port, wait_unt
 def listening_hosts(port):
     """Returns the IPv4 addresses on which a socket listens at this port."""
     rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
-    return [socket.inet_ntoa(bytes.fromhex(row[1][:8])[::-1]) for row in rows if row[3] == "0A" and int(row[1][9:], 16) == port]
+    return [
+        socket.inet_ntoa(bytes.fromhex(row[1][:8])[::-1])
+        for row in rows
+        if row[3] == "0A" and int(row[1][9:], 16) == port
+    ]
 
 
 class Serve(LabTest):
@@ -52,10 +56,15 @@ class Serve(LabTest):
         self.assertIn("another process is using", self.serve_error(cluster, "--protocol", "bully", *data))
         self.assertIn("the address is in use", self.serve_error(cluster, "--protocol", "bully", "--data", "new"))
         cluster.kill(1)
-        self.assertIn("belongs to server 1 of bully, not to server 2 of bully", self.serve_error(cluster, "--protocol", "bully", *data, server=2))
+        self.assertIn(
+            "belongs to server 1 of bully, not to server 2 of bully",
+            self.serve_error(cluster, "--protocol", "bully", *data, server=2),
+        )
         self.assertIn("not to server 1 of write-to-all", self.serve_error(cluster, "--protocol", "write-to-all", *data))
         self.assertIn("contains other files", self.serve_error(cluster, "--protocol", "bully", "--data", "."))
-        self.assertIn("cannot create the folder", self.serve_error(cluster, "--protocol", "bully", "--data", "bully-1.log/data"))
+        self.assertIn(
+            "cannot create the folder", self.serve_error(cluster, "--protocol", "bully", "--data", "bully-1.log/data")
+        )
         (cluster.data_folder(1) / "chat.db").write_text("This is not a database.\n" * 50)
         (cluster.data_folder(1) / "chat.db-wal").unlink()
         self.assertIn("chat.db: file is not a database", self.serve_error(cluster, "--protocol", "bully", *data))
@@ -63,14 +72,24 @@ class Serve(LabTest):
     def test_another_protocol_or_id_gets_a_clear_error(self):
         bully = self.new_cluster("bully")
         bully.start(1)
-        self.assertIn("it runs the protocol bully, not write-to-all",
-                      self.command(LAB, "client", "--protocol", "write-to-all", "--servers", bully.address(1), "accounts", code=2))
-        self.assertIn("that is the address of server 1",
-                      self.command(LAB, "client", "--protocol", "bully", "--servers", f"2={bully.address(1)}", "accounts", code=2))
+        self.assertIn(
+            "it runs the protocol bully, not write-to-all",
+            self.command(
+                LAB, "client", "--protocol", "write-to-all", "--servers", bully.address(1), "accounts", code=2
+            ),
+        )
+        self.assertIn(
+            "that is the address of server 1",
+            self.command(
+                LAB, "client", "--protocol", "bully", "--servers", f"2={bully.address(1)}", "accounts", code=2
+            ),
+        )
         other = self.new_cluster("write-to-all")
         other.ports = bully.ports
         other.launch(2)
-        other.wait_for_log(2, f"cannot use server 1 at {bully.address(1)}: it runs the protocol bully, not write-to-all")
+        other.wait_for_log(
+            2, f"cannot use server 1 at {bully.address(1)}: it runs the protocol bully, not write-to-all"
+        )
 
     def test_the_variant_storms(self):
         cluster = self.new_cluster("bully-latest-commit")
@@ -112,13 +131,29 @@ class Join(LabTest):
         cluster.start(1)
         bully.start(1)
         free = f"127.0.0.1:{free_port()}"
-        for server, join, address, error in ((4, cluster.address(2), free, "no server answers"),
-                                             (4, bully.address(1), free, "it runs the protocol bully"),
-                                             (4, cluster.address(1), cluster.address(3), "two servers have the address"),
-                                             (2, cluster.address(1), free, "already has a server 2")):
+        for server, join, address, error in (
+            (4, cluster.address(2), free, "no server answers"),
+            (4, bully.address(1), free, "it runs the protocol bully"),
+            (4, cluster.address(1), cluster.address(3), "two servers have the address"),
+            (2, cluster.address(1), free, "already has a server 2"),
+        ):
             with self.subTest(error):
-                self.assertIn(error, self.command(LAB, "serve", "--protocol", "write-to-all", "--id", server, "--join", join,
-                                                  "--address", address, code=2))
+                self.assertIn(
+                    error,
+                    self.command(
+                        LAB,
+                        "serve",
+                        "--protocol",
+                        "write-to-all",
+                        "--id",
+                        server,
+                        "--join",
+                        join,
+                        "--address",
+                        address,
+                        code=2,
+                    ),
+                )
 
 
 class BadConnections(LabTest):
@@ -131,15 +166,17 @@ class BadConnections(LabTest):
         return stream
 
     def test_malformed_input_closes_only_its_connection(self):
-        lines = {b"GET / HTTP/1.1\r\n": "not a JSON object",
-                 b"\xff\xfe\x00\n": "not a JSON object",
-                 b"[]\n": "not a JSON object",
-                 b'{"call":1}\n': 'no "type"',
-                 b'{"call":-1,"type":"Heartbeat"}\n': "not a whole number",
-                 b'{"call":1,"type":"Dance","fields":{}}\n': "unexpected type",
-                 b'{"call":1,"type":"Execute","fields":{"request":7}}\n': "request",
-                 b'{"type":"Heartbeat","fields":' + b"[" * 100_000 + b"]" * 100_000 + b"}\n": "nested too deeply",
-                 b"x" * (16 << 20): "longer than 16 MiB"}
+        lines = {
+            b"GET / HTTP/1.1\r\n": "not a JSON object",
+            b"\xff\xfe\x00\n": "not a JSON object",
+            b"[]\n": "not a JSON object",
+            b'{"call":1}\n': 'no "type"',
+            b'{"call":-1,"type":"Heartbeat"}\n': "not a whole number",
+            b'{"call":1,"type":"Dance","fields":{}}\n': "unexpected type",
+            b'{"call":1,"type":"Execute","fields":{"request":7}}\n': "request",
+            b'{"type":"Heartbeat","fields":' + b"[" * 100_000 + b"]" * 100_000 + b"}\n": "nested too deeply",
+            b"x" * (16 << 20): "longer than 16 MiB",
+        }
         for protocol in ("bully", "write-to-all"):
             cluster = self.new_cluster(protocol)
             cluster.start(1)
@@ -151,9 +188,11 @@ class BadConnections(LabTest):
                     with contextlib.suppress(ConnectionError):
                         rest = memoryview(line)
                         while rest:
-                            rest = rest[stream.write(rest):]
+                            rest = rest[stream.write(rest) :]
                         self.assertEqual(stream.read(), b"")
-                    wait_until(lambda: cluster.log(1).count("closed the connection") == count, "the server logs the problem")
+                    wait_until(
+                        lambda: cluster.log(1).count("closed the connection") == count, "the server logs the problem"
+                    )
                     self.assertIn(problem, cluster.log(1).rpartition("closed the connection")[2])
             bystander.write(b'{"call":7,"type":"Heartbeat","fields":{}}\r\n')
             self.assertEqual(json.loads(bystander.readline())["call"], 7)
@@ -171,7 +210,10 @@ class BadConnections(LabTest):
         # a short timeout, so that the test does not wait long. The client gets the same timeout, so that it does not
         # give up before the reply arrives.
         shared_timeout = ("--call-timeout-ms", "3000")
-        for protocol, server_flags, client_flags in (("bully", (), ()), ("write-to-all", shared_timeout, shared_timeout)):
+        for protocol, server_flags, client_flags in (
+            ("bully", (), ()),
+            ("write-to-all", shared_timeout, shared_timeout),
+        ):
             with self.subTest(protocol):
                 cluster = self.chat_cluster(protocol, server_flags)
                 # This client has open connections when the server freezes.
@@ -208,14 +250,27 @@ class BadConnections(LabTest):
 
     def test_a_client_reports_a_program_that_is_not_a_server(self):
         greeting = b'{"protocol":"bully","server":1,"servers":"1=127.0.0.1:%d"}\n' % free_port()
-        for reply, problem in ((b"220 mail ready\r\n", "not a server of the lab"),
-                               (greeting.replace(b'"server":1', b'"server":%d' % (2**32 + 1)) + b"?\n", "not a server of the lab"),
-                               (greeting + b"?\n", "its reply is malformed")):
+        for reply, problem in (
+            (b"220 mail ready\r\n", "not a server of the lab"),
+            (greeting.replace(b'"server":1', b'"server":%d' % (2**32 + 1)) + b"?\n", "not a server of the lab"),
+            (greeting + b"?\n", "its reply is malformed"),
+        ):
             with self.subTest(reply), socket.create_server(("127.0.0.1", 0)) as listener:
                 listener.settimeout(TIMEOUT_S)
-                command = [LAB, "client", "--protocol", "bully", "--servers", f"127.0.0.1:{listener.getsockname()[1]}",
-                           "--call-timeout-ms", "20000", "accounts"]
-                with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as client, listener.accept()[0] as connection:
+                command = [
+                    LAB,
+                    "client",
+                    "--protocol",
+                    "bully",
+                    "--servers",
+                    f"127.0.0.1:{listener.getsockname()[1]}",
+                    "--call-timeout-ms",
+                    "20000",
+                    "accounts",
+                ]
+                with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as client, listener.accept()[
+                    0
+                ] as connection:
                     connection.sendall(reply)
                     self.assertIn(problem, client.communicate(timeout=TIMEOUT_S)[1])
                     self.assertEqual(client.returncode, 2)
@@ -231,20 +286,36 @@ class Client(LabTest):
         return cluster.client_command(1)
 
     def test_reads_commands_as_people_save_them(self):
-        script = ("\ufeffcreate-account bob two words\r\n\r\n# A comment\r\n  create-account\talice secret \r\n"
-                  "send bob It's  \"fine\" --json\r\nlogin bob two words\r\nmark-read 1\r\nmessages\r\naccounts z*\r\n"
-                  "delete-message 1\r\ndelete-account")
-        self.assertEqual(self.command(*self.one_server(), stdin=script).splitlines(), [
-            "Created the account bob.", "Created the account alice.", "Sent message 1.", "Logged in as bob.",
-            "Marked message 1 as read.", "1  read    alice to bob: It's  \"fine\" --json", "No account matches.",
-            "Deleted message 1.", "Deleted the account bob."])
+        script = (
+            "\ufeffcreate-account bob two words\r\n\r\n# A comment\r\n  create-account\talice secret \r\n"
+            'send bob It\'s  "fine" --json\r\nlogin bob two words\r\nmark-read 1\r\nmessages\r\naccounts z*\r\n'
+            "delete-message 1\r\ndelete-account"
+        )
+        self.assertEqual(
+            self.command(*self.one_server(), stdin=script).splitlines(),
+            [
+                "Created the account bob.",
+                "Created the account alice.",
+                "Sent message 1.",
+                "Logged in as bob.",
+                "Marked message 1 as read.",
+                '1  read    alice to bob: It\'s  "fine" --json',
+                "No account matches.",
+                "Deleted message 1.",
+                "Deleted the account bob.",
+            ],
+        )
 
     def test_continues_after_a_failed_line_and_exits_with_its_code(self):
         script = f"login nobody secret\nmesages\nmessages\nlogin alice\n{'x' * 9000}\ncreate-account alice secret\nquit\naccounts\n"
         output = self.command(*self.one_server(), "--json", stdin=script, code=1)
         results = [json.loads(line) for line in output.splitlines()]
-        self.assertEqual([result["outcome"] for result in results], ["refused", "usage", "usage", "usage", "usage", "done"])
-        for result, error in zip(results, ("no account", "did you mean messages?", "needs an account", "login NAME PASSWORD", "longer than")):
+        self.assertEqual(
+            [result["outcome"] for result in results], ["refused", "usage", "usage", "usage", "usage", "done"]
+        )
+        for result, error in zip(
+            results, ("no account", "did you mean messages?", "needs an account", "login NAME PASSWORD", "longer than")
+        ):
             self.assertIn(error, result["error"])
 
     def test_prompts_on_a_terminal(self):
@@ -252,7 +323,9 @@ class Client(LabTest):
         self.addCleanup(os.close, terminal)
         self.addCleanup(os.close, clients_end)
         os.write(terminal, b"help\naccounts\n\x04")
-        done = subprocess.run(self.one_server(), stdin=clients_end, capture_output=True, text=True, timeout=TIMEOUT_S, check=True)
+        done = subprocess.run(
+            self.one_server(), stdin=clients_end, capture_output=True, text=True, timeout=TIMEOUT_S, check=True
+        )
         self.assertRegex(done.stderr, r"(?s)^Type help.*> .*send RECIPIENT TEXT.*> > $")
         self.assertEqual(done.stdout, "No account matches.\n")
 
@@ -261,8 +334,10 @@ class Client(LabTest):
         text = "\x1b[2Jred\nforged line\x7f\x9b\u202e é"
         self.command(*client, "create-account", "alice", "secret")
         self.command(*client, "send", "alice", text)
-        self.assertEqual(self.command(*client, "messages"),
-                         "1  unread  alice to alice: \\x1b[2Jred\\nforged line\\x7f\\x9b\\u{202e} é\n")
+        self.assertEqual(
+            self.command(*client, "messages"),
+            "1  unread  alice to alice: \\x1b[2Jred\\nforged line\\x7f\\x9b\\u{202e} é\n",
+        )
         printed = self.command(*client, "--json", "messages")
         self.assertRegex(printed, r"^[ -~]*\n$")
         self.assertEqual(json.loads(printed)["messages"][0]["text"], text)

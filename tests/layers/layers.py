@@ -43,20 +43,57 @@ ALLOWED = {
     "node": {"base", "raft", "wal", "chat", "backup", "blobs"},
     "service": {"base", "raft", "wal", "chat", "blobs", "node", "web_push", "webhooks", "identity"},
     "operations": {
-        "base", "chat", "blobs", "node", "service", "tls", "outbound", "acme", "health", "backup", "backup_repository",
-        "delivery", "web_push", "webhooks", "identity",
+        "base",
+        "chat",
+        "blobs",
+        "node",
+        "service",
+        "tls",
+        "outbound",
+        "acme",
+        "health",
+        "backup",
+        "backup_repository",
+        "delivery",
+        "web_push",
+        "webhooks",
+        "identity",
     },
     "gateway": {"base", "raft", "wal", "chat", "node", "service", "tls"},
     "client": {"base", "tls"},
     "sim": {"base", "args", "raft", "wal", "chat", "blobs", "node"},
     "parleyd": {
-        "base", "args", "raft", "wal", "chat", "backup", "blobs", "node", "service", "gateway", "tls", "http_client",
-        "outbound", "backup_repository", "operations", "web_push",
+        "base",
+        "args",
+        "raft",
+        "wal",
+        "chat",
+        "backup",
+        "blobs",
+        "node",
+        "service",
+        "gateway",
+        "tls",
+        "http_client",
+        "outbound",
+        "backup_repository",
+        "operations",
+        "web_push",
     },
     "load": {"base", "client", "tls", "http_client"},
     "cli": {
-        "base", "args", "backup", "client", "load", "tls", "http_client", "health", "outbound", "backup_repository",
-        "importer", "exporter",
+        "base",
+        "args",
+        "backup",
+        "client",
+        "load",
+        "tls",
+        "http_client",
+        "health",
+        "outbound",
+        "backup_repository",
+        "importer",
+        "exporter",
     },
 }
 
@@ -99,7 +136,8 @@ class Tree:
         self.src = Path(root) / "src"
         self.includes = {
             file.removeprefix("src/"): INCLUDE.findall(text)
-            for file, text in checks.sources(root, "src") if not text.startswith(FORWARDING_HEADER)
+            for file, text in checks.sources(root, "src")
+            if not text.startswith(FORWARDING_HEADER)
         }
 
     def outside_headers(self, file, seen):
@@ -161,8 +199,7 @@ class Tree:
 
 
 def self_check():
-    """Tests this checker: it must accept a small correct tree, and report each forbidden include that is added to it.
-    """
+    """Tests this checker: it must accept a small correct tree, and report each forbidden include that is added to it."""
     clean = {
         "base/ids.h": "#pragma once\n#include <cstdint>\n",
         "raft/core.h": '#include "base/ids.h"\n',

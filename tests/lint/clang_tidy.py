@@ -70,12 +70,18 @@ def check_batch(build: Path, cache: ClangTidyCache, files: list[Path], flags: tu
 
 def batches(build: Path, files: list[Path]) -> list[tuple[list[Path], tuple[str, ...]]]:
     """Groups the files by target and compiler flags. Returns each batch with its flags."""
-    commands = {Path(each["file"]): each["command"] for each in json.loads((build / "compile_commands.json").read_text())}
+    commands = {
+        Path(each["file"]): each["command"] for each in json.loads((build / "compile_commands.json").read_text())
+    }
     groups = defaultdict(list)
     for file in files:
         flags, _, output = commands.get(file, "").partition(" -o ")
         groups[output.partition(".dir/")[0], tuple(shlex.split(flags)[1:])].append(file)
-    return [(group[start:start + BATCH_SIZE], flags) for (_, flags), group in groups.items() for start in range(0, len(group), BATCH_SIZE)]
+    return [
+        (group[start : start + BATCH_SIZE], flags)
+        for (_, flags), group in groups.items()
+        for start in range(0, len(group), BATCH_SIZE)
+    ]
 
 
 def main() -> int:

@@ -26,8 +26,9 @@ class ClangTidyCache:
             return None
         # Unlike plain -E, -frewrite-includes keeps comments and macros, which affect clang-tidy's findings.
         # clang-tidy defines __clang_analyzer__, which can change the headers that a file includes.
-        source = subprocess.run(["clang++-19", *flags, "-D__clang_analyzer__", "-E", "-frewrite-includes", file],
-                                capture_output=True)
+        source = subprocess.run(
+            ["clang++-19", *flags, "-D__clang_analyzer__", "-E", "-frewrite-includes", file], capture_output=True
+        )
         if source.returncode != 0:
             return None
         settings = [path.read_bytes() for folder in file.parents if (path := folder / ".clang-tidy").exists()]

@@ -35,15 +35,19 @@ class ClangTidyCacheTest(unittest.TestCase):
         clone.mkdir()
         for file, text in PROJECT.items():
             (clone / file).write_text(text)
-        command = {"directory": str(clone), "file": f"{clone}/main.cc",
-                   "command": f"clang++-19 -std=c++23 -I{clone} -o main.o -c {clone}/main.cc"}
+        command = {
+            "directory": str(clone),
+            "file": f"{clone}/main.cc",
+            "command": f"clang++-19 -std=c++23 -I{clone} -o main.o -c {clone}/main.cc",
+        }
         (clone / "compile_commands.json").write_text(json.dumps([command]))
         return clone
 
     def lint(self, clone):
         environment = os.environ | {"XDG_CACHE_HOME": str(self.folder), "PATH": f"{self.folder}:{os.environ['PATH']}"}
-        return subprocess.run([sys.executable, "-B", SCRIPT, ".", "main.cc"], cwd=clone, env=environment,
-                              capture_output=True, text=True)
+        return subprocess.run(
+            [sys.executable, "-B", SCRIPT, ".", "main.cc"], cwd=clone, env=environment, capture_output=True, text=True
+        )
 
     def edit(self, name, old, new):
         file = self.clone / name

@@ -22,12 +22,28 @@ NAMED_FILE = re.compile(r"`((?:[\w.-]+/)+[\w-]+\.(?:h|cc|ts|tsx|py|proto|txt|md|
 CITED_PAGE = re.compile(r"(?<![\w/.-])((?:[\w-]+/)*[\w-]+\.md)\b")
 URL = re.compile(r"\w+://\S+")
 CODE_SUFFIXES = (".h", ".cc", ".ts", ".tsx", ".py", ".proto", ".txt", ".mjs", ".sh", ".css")
-CODE_FOLDERS = ("src", "tests", "bench", "proto", "cmake", "scripts", "web/src", "web/lab", "web/e2e", "web/test", "web/tools", "web/e2e-node")
+CODE_FOLDERS = (
+    "src",
+    "tests",
+    "bench",
+    "proto",
+    "cmake",
+    "scripts",
+    "web/src",
+    "web/lab",
+    "web/e2e",
+    "web/test",
+    "web/tools",
+    "web/e2e-node",
+)
 
 
 def pages(root: Path) -> list[Path]:
-    return [root / "README.md", root / "CONTRIBUTING.md",
-            *(page for folder in ("docs", "src", "tests") for page in sorted((root / folder).rglob("*.md")))]
+    return [
+        root / "README.md",
+        root / "CONTRIBUTING.md",
+        *(page for folder in ("docs", "src", "tests") for page in sorted((root / folder).rglob("*.md"))),
+    ]
 
 
 @functools.cache
@@ -50,7 +66,9 @@ def check_page(root: Path, page: Path) -> Iterator[str]:
         elif anchor and anchor not in anchors(target.read_text(encoding="utf-8")):
             yield f"{name}: a link to {link}, which has no such heading"
     for file in NAMED_FILE.findall(text):
-        if not any((folder / file).exists() for folder in (root, root / "src", root / "web", root / "web/src", page.parent)):
+        if not any(
+            (folder / file).exists() for folder in (root, root / "src", root / "web", root / "web/src", page.parent)
+        ):
             yield f"{name}: names {file}, which does not exist"
 
 
@@ -70,7 +88,11 @@ def check_tree(tree: str) -> tuple[int, list[str]]:
     problems = [problem for page in manual for problem in check_page(root, page)]
     code = [root / "dev"] if (root / "dev").exists() else []
     for folder in CODE_FOLDERS:
-        code += [path for path in sorted((root / folder).rglob("*")) if path.suffix in CODE_SUFFIXES and "node_modules" not in path.parts]
+        code += [
+            path
+            for path in sorted((root / folder).rglob("*"))
+            if path.suffix in CODE_SUFFIXES and "node_modules" not in path.parts
+        ]
     # The self-checks in this folder cite pages that do not exist.
     code = [file for file in code if file.parent != root / "tests/lint"]
     problems += [problem for file in code for problem in check_code(root, file)]

@@ -11,9 +11,12 @@ SCRIPT = Path(__file__).resolve().parents[2] / "scripts/failed_tests.awk"
 def summarize(**scripts):
     """Runs each shell script as a CTest test with the given name. Returns the lines of the summary, without indentation."""
     with tempfile.TemporaryDirectory() as folder:
-        Path(folder, "CTestTestfile.cmake").write_text("".join(
-            f"add_test({name} sh -c [[{script}]])\nset_tests_properties({name} PROPERTIES SKIP_RETURN_CODE 77)\n"
-            for name, script in scripts.items()))
+        Path(folder, "CTestTestfile.cmake").write_text(
+            "".join(
+                f"add_test({name} sh -c [[{script}]])\nset_tests_properties({name} PROPERTIES SKIP_RETURN_CODE 77)\n"
+                for name, script in scripts.items()
+            )
+        )
         log = subprocess.run(["ctest", "--output-on-failure"], cwd=folder, capture_output=True, text=True).stdout
     summary = subprocess.run(["awk", "-f", SCRIPT], input=log, capture_output=True, text=True, check=True).stdout
     return [line.strip() for line in summary.splitlines()]

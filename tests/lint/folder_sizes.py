@@ -21,8 +21,11 @@ SOURCE_SUFFIXES = (".h", ".cc", ".py", ".ts", ".tsx", ".css")
 
 def check_tree(root: str) -> tuple[int, list[str]]:
     counts = Counter(file.parent for file in checks.project_files(root, *FOLDERS) if file.suffix in SOURCE_SUFFIXES)
-    return counts.total(), [f"{folder}: {count} source files, at most {MAX_FILES}; group them into sub-folders by subject"
-                            for folder, count in counts.items() if count > MAX_FILES]
+    return counts.total(), [
+        f"{folder}: {count} source files, at most {MAX_FILES}; group them into sub-folders by subject"
+        for folder, count in counts.items()
+        if count > MAX_FILES
+    ]
 
 
 def self_check() -> Iterator[str]:

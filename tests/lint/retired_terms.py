@@ -54,8 +54,11 @@ RETIRED = [
     word("abdication", 'use "step-down"'),
     RetiredTerm("owned by:", re.compile("Owned by:"), "say in a sentence which thread may use the class"),
     # The ordinary verb is allowed, so this matches only what looks like a name or a path.
-    RetiredTerm("shipped", re.compile(r"\wShipped|Shipped\w|SHIPPED|[_/:]shipped|namespace shipped|shipped(?:[_/(]|::|\.\w| =)"),
-                'use "simulated"'),
+    RetiredTerm(
+        "shipped",
+        re.compile(r"\wShipped|Shipped\w|SHIPPED|[_/:]shipped|namespace shipped|shipped(?:[_/(]|::|\.\w| =)"),
+        'use "simulated"',
+    ),
 ]
 
 
@@ -70,8 +73,11 @@ def problems_in_text(text: str) -> Iterator[tuple[int, str]]:
 
 
 def check_tree(root: str) -> tuple[int, list[str]]:
-    files = [file for file in checks.project_files(root, *FOLDERS)
-             if not any(fnmatch.fnmatch(file.as_posix(), pattern) for pattern in EXEMPT_FILES)]
+    files = [
+        file
+        for file in checks.project_files(root, *FOLDERS)
+        if not any(fnmatch.fnmatch(file.as_posix(), pattern) for pattern in EXEMPT_FILES)
+    ]
     problems = []
     for file in files:
         problems += [f"{file}: {problem}" for _, problem in problems_in_text(file.as_posix())]
@@ -92,11 +98,20 @@ def self_check() -> Iterator[str]:
         "tests/released/a.py": "# The founder.",
     }
     violations = [
-        ("src/a/a.h", "class LogKeeper;"), ("src/a/a.cc", "int log_keeper_;"), ("src/a/log_keeper.txt", ""),
-        ("tests/a/a.cc", "// The founders vote."), ("bench/a.py", "ERRAND = 1"), ("web/src/a.tsx", "<Doorway />"),
-        ("docs/b/a.md", "The patrol runs."), ("src/a/a.h", "kSpreaderThreads"), ("src/raft/a.h", "Stewardship"),
-        ("src/a/a.cc", "on_abdication()"), ("src/a/a.h", "// Owned by: nobody."), ("src/a/a.h", "ShippedNode node;"),
-        ("src/sim/shipped/a.h", ""), ("tests/a/a.py", "shipped = 1"),
+        ("src/a/a.h", "class LogKeeper;"),
+        ("src/a/a.cc", "int log_keeper_;"),
+        ("src/a/log_keeper.txt", ""),
+        ("tests/a/a.cc", "// The founders vote."),
+        ("bench/a.py", "ERRAND = 1"),
+        ("web/src/a.tsx", "<Doorway />"),
+        ("docs/b/a.md", "The patrol runs."),
+        ("src/a/a.h", "kSpreaderThreads"),
+        ("src/raft/a.h", "Stewardship"),
+        ("src/a/a.cc", "on_abdication()"),
+        ("src/a/a.h", "// Owned by: nobody."),
+        ("src/a/a.h", "ShippedNode node;"),
+        ("src/sim/shipped/a.h", ""),
+        ("tests/a/a.py", "shipped = 1"),
     ]
     if found := checks.problems_in(clean, check_tree):
         yield f"self-check: the clean tree gave {found}"

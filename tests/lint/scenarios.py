@@ -18,7 +18,20 @@ import checks  # noqa: E402
 
 PAGE = "tests/scenarios.md"
 # The number of scenarios in each section, by the section's letter.
-SCENARIO_COUNTS = {"A": 28, "B": 19, "C": 8, "D": 9, "E": 11, "F": 13, "G": 7, "H": 10, "I": 6, "J": 22, "K": 13, "L": 12}
+SCENARIO_COUNTS = {
+    "A": 28,
+    "B": 19,
+    "C": 8,
+    "D": 9,
+    "E": 11,
+    "F": 13,
+    "G": 7,
+    "H": 10,
+    "I": 6,
+    "J": 22,
+    "K": 13,
+    "L": 12,
+}
 # These sections are not tables. They list golden scripts, one for each scenario.
 SCRIPT_SECTIONS = ("A", "B")
 
@@ -38,7 +51,9 @@ def numbers(cell: str) -> Iterator[int]:
 
 
 def known_names(root: Path) -> set[str]:
-    names = {path.stem for folder in ("tests/raft/testdata", "tests/sim/plants") for path in (root / folder).glob("*.*")}
+    names = {
+        path.stem for folder in ("tests/raft/testdata", "tests/sim/plants") for path in (root / folder).glob("*.*")
+    }
     names |= {".".join(test) for _, text in checks.sources(root, "tests") for test in TEST.findall(text)}
     names |= {word for _, text in checks.sources(root, "src/sim") for word in QUOTED.findall(text)}
     catalogue = root / "scripts/soak.sh"
@@ -55,7 +70,7 @@ def check_section(letter: str, text: str, names: set[str]) -> Iterator[str]:
             yield f"{letter}{number} is listed {found.count(number)} times, not once"
     for cell, evidence in ROW.findall(text):
         if not NAME.search(evidence) and "not yet" not in evidence:
-            yield f"{letter}{cell} names no test, and does not say \"not yet\""
+            yield f'{letter}{cell} names no test, and does not say "not yet"'
     evidence = " ".join([text] if letter in SCRIPT_SECTIONS else [last for _, last in ROW.findall(text)])
     for name in NAME.findall(evidence):
         if not fnmatch.filter(names, name):
@@ -76,9 +91,13 @@ def self_check() -> Iterator[str]:
     """Tests the checks on a made-up scenarios.md. The complete page must pass, and each deliberate violation must cause
     exactly one problem.
     """
+
     def page(**changed: str) -> str:
         rows = {letter: f"| 1 to {count} | all | `Suite.Ca*` |\n" for letter, count in SCENARIO_COUNTS.items()}
-        rows |= {letter: " ".join(f"`script_{i}`" for i in range(SCENARIO_COUNTS[letter])) + "\n" for letter in SCRIPT_SECTIONS}
+        rows |= {
+            letter: " ".join(f"`script_{i}`" for i in range(SCENARIO_COUNTS[letter])) + "\n"
+            for letter in SCRIPT_SECTIONS
+        }
         return "".join(f"## {letter}. Name\n{text}" for letter, text in (rows | changed).items() if text)
 
     violations = {

@@ -24,7 +24,9 @@ UNFINISHED_MARKERS = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 MACHINE_PATHS = re.compile(r"(?<![\w.])/(home|root|work)/\w")
 LOCALE_CASE_FUNCTIONS = re.compile(r"\b(tolower|toupper|strcasecmp|strncasecmp|strcasestr)\b")
 LOCALE_CLASS_FUNCTIONS = re.compile(r"\bis(alnum|alpha|blank|cntrl|graph|lower|print|punct|space|upper)\b")
-SLEEPS = re.compile(r"\b(sleep_for|sleep_until|usleep|nanosleep|sleep_unless_stopped|absl::SleepFor)\b|(?<![\w.:>])sleep\(")
+SLEEPS = re.compile(
+    r"\b(sleep_for|sleep_until|usleep|nanosleep|sleep_unless_stopped|absl::SleepFor)\b|(?<![\w.:>])sleep\("
+)
 # Tests must not sleep, except in these files. wait_until, with which tests wait for a condition, sleeps between two
 # polls. interruptible_sleep_test tests the sleep function itself.
 SLEEPS_ALLOWED = re.compile(r"(^|/)(wait_until|interruptible_sleep_test)\.(h|cc)$")
@@ -38,7 +40,9 @@ LITERAL_OR_COMMENT = re.compile(
     r"|/\*.*?\*/",
     re.DOTALL,
 )
-SCOPE = re.compile(r"^\s*(?:export\s+)?(?:inline\s+)?(?:template\s*<.*>\s*)?(?:namespace|class|struct|union|enum|extern)\b", re.DOTALL)
+SCOPE = re.compile(
+    r"^\s*(?:export\s+)?(?:inline\s+)?(?:template\s*<.*>\s*)?(?:namespace|class|struct|union|enum|extern)\b", re.DOTALL
+)
 PREPROCESSOR = re.compile(r"^[ \t]*#(?:[^\n]*\\\n)*[^\n]*", re.MULTILINE)
 
 
@@ -74,7 +78,11 @@ def functions(text: str) -> Iterator[tuple[int, int, str]]:
             elif opens_function(head):
                 # In `Name(...) : member_{value} {`, a brace that directly follows a name is an initializer, not the
                 # body.
-                kind = "other" if re.search(r"\)\s*(?:noexcept\s*)?:\s.*\w\s*$|,\s*\w+\s*$", head, re.DOTALL) else "function"
+                kind = (
+                    "other"
+                    if re.search(r"\)\s*(?:noexcept\s*)?:\s.*\w\s*$|,\s*\w+\s*$", head, re.DOTALL)
+                    else "function"
+                )
             elif SCOPE.match(head):
                 kind = "scope"
             else:
@@ -85,7 +93,9 @@ def functions(text: str) -> Iterator[tuple[int, int, str]]:
         elif match.group() == "}":
             kind, start = stack.pop() if stack else ("other", at)
             if kind == "function":
-                yield text.count("\n", 0, start) + 1, text.count("\n", 0, at) + 1, " ".join(text[start:at].split("{")[0].split())
+                yield text.count("\n", 0, start) + 1, text.count("\n", 0, at) + 1, " ".join(
+                    text[start:at].split("{")[0].split()
+                )
             if kind != "other":
                 head_start = at + 1
         elif not inside and not (stack and stack[-1][0] == "other"):

@@ -25,7 +25,9 @@ def dev_test(arguments):
             Path(root, "tests", name, "CMakeLists.txt").touch()
             with open(build / "CTestTestfile.cmake", "a") as tests:
                 tests.write(f"add_test({name}_test true)\nset_tests_properties({name}_test PROPERTIES LABELS {name})\n")
-        done = subprocess.run(["bash", "-c", DEV_TEST, SCRIPTS, *arguments.split()], cwd=root, capture_output=True, text=True)
+        done = subprocess.run(
+            ["bash", "-c", DEV_TEST, SCRIPTS, *arguments.split()], cwd=root, capture_output=True, text=True
+        )
     return done.returncode, done.stdout + done.stderr
 
 
@@ -37,11 +39,13 @@ class TestSelection(unittest.TestCase):
                 self.assertEqual((code, "raft_test" in output, "wal_test" in output), (0, True, False), output)
 
     def test_explains_a_wrong_selection(self):
-        for arguments, error in {"--all raft": "--all cannot be combined",
-                                 "rafts": "unknown label 'rafts'",
-                                 "-R J16": "--gtest_filter",
-                                 "-R": "dev: -R needs a regular expression",
-                                 "--preset": "dev: --preset needs a name"}.items():
+        for arguments, error in {
+            "--all raft": "--all cannot be combined",
+            "rafts": "unknown label 'rafts'",
+            "-R J16": "--gtest_filter",
+            "-R": "dev: -R needs a regular expression",
+            "--preset": "dev: --preset needs a name",
+        }.items():
             with self.subTest(arguments):
                 code, output = dev_test(arguments)
                 self.assertIn(error, output)

@@ -26,14 +26,24 @@ def openssl(*arguments, stdin=b""):
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         issuer = self.server.issuer
-        self.respond(200, {"keys": [self.server.public_key]} if self.path == "/keys" else {
-            "issuer": issuer, "authorization_endpoint": f"{issuer}/login", "token_endpoint": f"{issuer}/token",
-            "jwks_uri": f"{issuer}/keys"})
+        self.respond(
+            200,
+            {"keys": [self.server.public_key]}
+            if self.path == "/keys"
+            else {
+                "issuer": issuer,
+                "authorization_endpoint": f"{issuer}/login",
+                "token_endpoint": f"{issuer}/token",
+                "jwks_uri": f"{issuer}/keys",
+            },
+        )
 
     def do_POST(self):
         form = dict(parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
         if self.headers["Authorization"] == "Basic " + base64.b64encode(f"parley:{CLIENT_SECRET}".encode()).decode():
-            self.respond(200, {"id_token": self.server.id_tokens[form["code"]], "access_token": "a", "token_type": "Bearer"})
+            self.respond(
+                200, {"id_token": self.server.id_tokens[form["code"]], "access_token": "a", "token_type": "Bearer"}
+            )
         else:
             self.respond(401, {"error": "invalid_client"})
 

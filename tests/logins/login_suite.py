@@ -18,7 +18,9 @@ RECOVERY_CODE = r"\w{4}(?:-\w{4}){5}"
 
 class LoginTest(IntegrationTest):
     def totp(self, secret, seconds_ahead=0):
-        return self.command("oathtool", "--totp", "--base32", f"--now=@{time.time_ns() // 10**9 + seconds_ahead}", secret).strip()
+        return self.command(
+            "oathtool", "--totp", "--base32", f"--now=@{time.time_ns() // 10**9 + seconds_ahead}", secret
+        ).strip()
 
     def enroll(self, token):
         """Sets up an authenticator app, and returns its secret and the recovery codes."""
@@ -29,27 +31,47 @@ class LoginTest(IntegrationTest):
         return offer["totpSecret"], added["recoveryCodes"]
 
     def ticket(self, name="ann"):
-        return self.call("AccountService/LogIn", name=name, password=PASSWORD, supportsSecondFactor=True)["pending"]["ticket"]
+        return self.call("AccountService/LogIn", name=name, password=PASSWORD, supportsSecondFactor=True)["pending"][
+            "ticket"
+        ]
 
     def assert_refused(self, words, method, token="", **fields):
         with self.assertRaisesRegex(Refused, words):
             self.call(method, token, **fields)
 
     def log_in_with_code(self, name, typed, code=0):
-        return self.command(BUILD / "parley", "--password-stdin", "--timeout", 60, "login", name, code=code,
-                            stdin=f"{PASSWORD}\n{typed}\r\n")
+        return self.command(
+            BUILD / "parley",
+            "--password-stdin",
+            "--timeout",
+            60,
+            "login",
+            name,
+            code=code,
+            stdin=f"{PASSWORD}\n{typed}\r\n",
+        )
 
     def start_cli(self, *arguments, stdin="", stdout=None, until):
         """Starts the CLI, and waits until its output matches `until`. Returns the process and the pattern's group."""
         output = self.folder / "output"
         with output.open("w") as file:
-            process = self.enterContext(subprocess.Popen(
-                [BUILD / "parley", "--password-stdin", "--timeout", "60", *arguments], text=True,
-                env={"XDG_CONFIG_HOME": str(self.folder)}, stdin=subprocess.PIPE, stdout=stdout or file, stderr=file))
+            process = self.enterContext(
+                subprocess.Popen(
+                    [BUILD / "parley", "--password-stdin", "--timeout", "60", *arguments],
+                    text=True,
+                    env={"XDG_CONFIG_HOME": str(self.folder)},
+                    stdin=subprocess.PIPE,
+                    stdout=stdout or file,
+                    stderr=file,
+                )
+            )
         self.addCleanup(process.kill)
         process.stdin.write(stdin)
         process.stdin.flush()
-        return process, wait_until(lambda: re.search(until, output.read_text(errors="replace")), "the CLI's instructions")[1]
+        return (
+            process,
+            wait_until(lambda: re.search(until, output.read_text(errors="replace")), "the CLI's instructions")[1],
+        )
 
     def finish_cli(self, process, stdin="", code=0):
         process.communicate(stdin, TIMEOUT_S)
@@ -61,7 +83,17 @@ class LoginTest(IntegrationTest):
         self.provider = LenientProvider(self.folder, self.receiver_pem)
         self.addCleanup(self.provider.stop)
         (self.folder / "secret").write_text(f"\ufeff{CLIENT_SECRET}\r\n")
-        self.cli("admin", "sso", "set", "--issuer", self.provider.issuer, "--client-id", "parley", "--client-secret-file", "secret")
+        self.cli(
+            "admin",
+            "sso",
+            "set",
+            "--issuer",
+            self.provider.issuer,
+            "--client-id",
+            "parley",
+            "--client-secret-file",
+            "secret",
+        )
 
     def warnings_of(self, *arguments):
         """Runs a command that must succeed, and returns its standard error."""
@@ -71,7 +103,9 @@ class LoginTest(IntegrationTest):
 
     def callback(self, token="", **claims):
         """Begins a login, or the linking of the account with `token`. Returns the request for FinishSso."""
-        begun = self.call("LoginService/BeginSso", token, redirectUri="https://chat.example.org/", linkAccount=bool(token))
+        begun = self.call(
+            "LoginService/BeginSso", token, redirectUri="https://chat.example.org/", linkAccount=bool(token)
+        )
         return self.provider.authorize(begun["url"], **claims) | {"attempt": begun["attempt"]}
 
     def sso_name(self, **claims):
@@ -91,10 +125,12 @@ class SecondFactors(LoginTest):
         def complete(node):
             try:
                 return retry_while_unavailable(
-                    lambda: self.nodes.call("LoginService/CompleteLogin", "", node, ticket=tickets[node], code=code))
+                    lambda: self.nodes.call("LoginService/CompleteLogin", "", node, ticket=tickets[node], code=code)
+                )
             except Refused as error:
                 self.assertIn("code was already used", str(error))
                 return None
+
         with ThreadPoolExecutor() as pool:
             winners = [(node, result) for node, result in zip(tickets, pool.map(complete, tickets)) if result]
         self.assertEqual(len(winners), 1)
@@ -116,7 +152,9 @@ class SecondFactors(LoginTest):
         self.start_chat(1)
         offer = self.call("LoginService/BeginEnrollment", self.ann)
         request = {"enrollment": offer["enrollment"], "code": self.totp(offer["totpSecret"])}
-        self.assert_refused("code is wrong.*new entry", "LoginService/AddSecondFactor", self.ann, **request | {"code": "1"})
+        self.assert_refused(
+            "code is wrong.*new entry", "LoginService/AddSecondFactor", self.ann, **request | {"code": "1"}
+        )
         added = self.call("LoginService/AddSecondFactor", self.ann, **request)
         clock.advance(self.nodes, hours=65 / 3600)
         self.assertEqual(self.call("LoginService/AddSecondFactor", self.ann, **request), added)
@@ -129,8 +167,10 @@ class SecondFactors(LoginTest):
         callers = [{"token": self.ann}, {"token": bob}, {"ticket": self.ticket("dee")}, {"token": cyd}]
         offers = [self.call("LoginService/BeginEnrollment", **caller) for caller in callers]
         clock.advance(self.nodes, hours=14 / 60)
-        *requests, never_sent = (caller | {"enrollment": offer["enrollment"], "code": self.totp(offer["totpSecret"])}
-                                 for caller, offer in zip(callers, offers))
+        *requests, never_sent = (
+            caller | {"enrollment": offer["enrollment"], "code": self.totp(offer["totpSecret"])}
+            for caller, offer in zip(callers, offers)
+        )
         add = "LoginService/AddSecondFactor"
         responses = [self.call(add, **request) for request in requests]
         self.call("AccountService/LogOut", bob)
@@ -154,10 +194,20 @@ class SecondFactors(LoginTest):
         self.assertRegex(self.cli("admin", "login-policy"), r"required\n.* 12\n.* on")
         self.assertTrue(self.call("LoginService/GetLoginMethods", bob)["mustAddFactor"])
         offer = self.call("LoginService/BeginEnrollment", self.ann)
-        self.assert_refused("Start again", "LoginService/AddSecondFactor", bob, enrollment=offer["enrollment"],
-                            code=self.totp(offer["totpSecret"]))
-        self.assert_refused("1,024 bytes", "LoginService/AddSecondFactor", self.ann, enrollment=offer["enrollment"],
-                            passkey={"origin": "https:/" + "a" * 1017})
+        self.assert_refused(
+            "Start again",
+            "LoginService/AddSecondFactor",
+            bob,
+            enrollment=offer["enrollment"],
+            code=self.totp(offer["totpSecret"]),
+        )
+        self.assert_refused(
+            "1,024 bytes",
+            "LoginService/AddSecondFactor",
+            self.ann,
+            enrollment=offer["enrollment"],
+            passkey={"origin": "https:/" + "a" * 1017},
+        )
 
         self.assertIn("delete the new entry from the app", self.log_in_with_code("bob", "12345", code=1))
         process, secret = self.start_cli("login", "bob", stdin=PASSWORD + "\n", until=r"use key (\w+)\n")
@@ -170,14 +220,19 @@ class SecondFactors(LoginTest):
 
         self.cli("admin", "reset-second-factor", "bob", "--data", "n1")
         self.assertIn("ended", self.cli("second-factor", "list", code=1))
-        self.assertRegex(self.cli("admin", "audit", "--admins", "--data", "n1"), r"\(operator\) +reset second factors: bob")
+        self.assertRegex(
+            self.cli("admin", "audit", "--admins", "--data", "n1"), r"\(operator\) +reset second factors: bob"
+        )
 
         # Recovery codes are shown only once, so they are lost if the CLI cannot print them. The CLI must then fail and
         # tell the user.
         self.cli("register", "cyd")
         with open("/dev/full", "w") as full:
             process, secret = self.start_cli("second-factor", "add", stdout=full, until=r"use key (\w+)\n")
-            self.assertIn("run parley second-factor new-recovery-codes", self.finish_cli(process, self.totp(secret) + "\n", code=2))
+            self.assertIn(
+                "run parley second-factor new-recovery-codes",
+                self.finish_cli(process, self.totp(secret) + "\n", code=2),
+            )
             process, _ = self.start_cli("second-factor", "new-recovery-codes", stdout=full, until="(cannot write)")
             self.assertIn("old recovery codes no longer work", self.finish_cli(process, code=2))
 
@@ -217,10 +272,17 @@ class SingleSignOn(LoginTest):
         self.start_chat(1)
         register(self.nodes, "bob")
         self.set_up_provider()
-        self.assertIn("--admit must be empty or CLAIM=VALUE", self.cli("admin", "sso", "set", "--admit", "staff", code=1))
-        self.assertIn("for each address", self.cli("admin", "sso", "set", "--admit", "groups = cn=staff", "--admins", "realm.roles=boss"))
+        self.assertIn(
+            "--admit must be empty or CLAIM=VALUE", self.cli("admin", "sso", "set", "--admit", "staff", code=1)
+        )
+        self.assertIn(
+            "for each address",
+            self.cli("admin", "sso", "set", "--admit", "groups = cn=staff", "--admins", "realm.roles=boss"),
+        )
         (self.folder / "empty").write_text("\n")
-        self.assertIn("is empty, so no client secret", self.warnings_of("admin", "sso", "set", "--client-secret-file", "empty"))
+        self.assertIn(
+            "is empty, so no client secret", self.warnings_of("admin", "sso", "set", "--client-secret-file", "empty")
+        )
         self.assertEqual(self.warnings_of("admin", "sso", "set", "--client-secret-file", "secret"), "")
 
         # The options that `sso off` prints must bring the deleted settings back.
@@ -231,7 +293,9 @@ class SingleSignOn(LoginTest):
         self.assertEqual(self.cli("admin", "sso", "show"), settings)
         self.assertRegex(self.cli("admin", "sso", "show"), "client secret +stored")
         self.assertFalse(self.data_folders_contain(CLIENT_SECRET.encode()))
-        self.assertIn("such as bob", self.cli("admin", "login-policy", "--passwords", "off", "--emergency-admin", "ann", code=2))
+        self.assertIn(
+            "such as bob", self.cli("admin", "login-policy", "--passwords", "off", "--emergency-admin", "ann", code=2)
+        )
         self.cli("admin", "sso", "link", "bob", "1")
         self.assert_refused("not allowed", "LoginService/FinishSso", **self.callback(sub="1", groups=["guests"]))
         self.assertEqual(self.sso_name(sub="1", groups=["cn=staff"], realm={"roles": ["boss"]}), "bob")
@@ -239,17 +303,25 @@ class SingleSignOn(LoginTest):
 
         self.cli("admin", "login-policy", "--passwords", "off", "--emergency-admin", "ann")
         self.assertIn("login --browser", self.cli("login", "bob", code=1))
-        self.assertIn("(--client-secret-file) must be entered again", self.cli("admin", "sso", "set", "--client-id", "another", code=1))
+        self.assertIn(
+            "(--client-secret-file) must be entered again",
+            self.cli("admin", "sso", "set", "--client-id", "another", code=1),
+        )
         other = LenientProvider(self.folder, self.receiver_pem)
         self.addCleanup(other.stop)
         set_issuer = ("admin", "sso", "set", "--client-secret-file", "secret", "--issuer")
-        self.assertRegex(self.warnings_of(*set_issuer, other.issuer), f"only ann can log in.*--issuer {self.provider.issuer}")
+        self.assertRegex(
+            self.warnings_of(*set_issuer, other.issuer), f"only ann can log in.*--issuer {self.provider.issuer}"
+        )
         self.assertNotIn("single sign-on", self.cli("admin", "people"))
         self.cli(*set_issuer, self.provider.issuer)
         self.assertRegex(self.cli("admin", "people"), r"bob +admin .*single sign-on")
         with socket.create_server(("127.0.0.1", 0)) as silent:
             issuer = f"https://127.0.0.1:{silent.getsockname()[1]}"
-            self.assertIn("provider", self.cli("admin", "sso", "set", "--issuer", issuer, "--client-secret-file", "secret", code=1))
+            self.assertIn(
+                "provider",
+                self.cli("admin", "sso", "set", "--issuer", issuer, "--client-secret-file", "secret", code=1),
+            )
         self.provider.stop()
         self.assertIn("logged in as ann", self.cli("login", "ann"))
 
@@ -267,7 +339,9 @@ class SingleSignOn(LoginTest):
         confirm = ("cluster", "confirm-restore", "--data", "new/n1")
         self.assertRegex(self.warnings_of(*confirm), "has replaced them.*sso set --client-secret-file")
         self.assertEqual(self.warnings_of(*confirm), "")
-        self.assert_refused("Use a recovery code", "LoginService/CompleteLogin", ticket=self.ticket(), code=self.totp(secret))
+        self.assert_refused(
+            "Use a recovery code", "LoginService/CompleteLogin", ticket=self.ticket(), code=self.totp(secret)
+        )
         self.assert_refused("client secret again", "LoginService/BeginSso", redirectUri="https://chat.example.org/")
         self.cli("admin", "sso", "set", "--client-secret-file", "secret", "--data", "new/n1")
         self.assertEqual(self.sso_name(sub="1"), "cy")

@@ -36,10 +36,31 @@ class ClusterBehindDns(Cluster):
         members = ",".join(f"{each}=127.0.0.1:{self.peer[each]}" for each in self.ids)
         with self.log_file(node).open("ab") as log:
             self.running[node] = subprocess.Popen(
-                [BUILD / "parleyd", "--id", str(node), "--data", self.data_folder(node), "--cluster", members,
-                 "--tls", self.folder / f"tls{node}", "--peer", f"127.0.0.1:{self.peer[node]}", "--http", f"127.0.0.1:{self.http[node]}",
-                 "--client", f"{self.address(node)}:{self.https_port}", "--redirect-http", f"{self.address(node)}:{self.redirect_port}",
-                 "--advertise-http", f"https://{DOMAIN}:{self.https_port}", *self.flags[node]], stdout=log, stderr=log)
+                [
+                    BUILD / "parleyd",
+                    "--id",
+                    str(node),
+                    "--data",
+                    self.data_folder(node),
+                    "--cluster",
+                    members,
+                    "--tls",
+                    self.folder / f"tls{node}",
+                    "--peer",
+                    f"127.0.0.1:{self.peer[node]}",
+                    "--http",
+                    f"127.0.0.1:{self.http[node]}",
+                    "--client",
+                    f"{self.address(node)}:{self.https_port}",
+                    "--redirect-http",
+                    f"{self.address(node)}:{self.redirect_port}",
+                    "--advertise-http",
+                    f"https://{DOMAIN}:{self.https_port}",
+                    *self.flags[node],
+                ],
+                stdout=log,
+                stderr=log,
+            )
 
     def operate(self, node: int, method: str) -> Any:
         """Calls a method of OperationsService on the node's admin socket."""
@@ -47,7 +68,9 @@ class ClusterBehindDns(Cluster):
             connection.sock = socket.socket(socket.AF_UNIX)
             connection.sock.settimeout(TIMEOUT_S)
             connection.sock.connect(str(self.data_folder(node) / "admin.sock"))
-            connection.request("POST", f"/parley.v1.OperationsService/{method}", "{}", {"Content-Type": "application/json"})
+            connection.request(
+                "POST", f"/parley.v1.OperationsService/{method}", "{}", {"Content-Type": "application/json"}
+            )
             response = connection.getresponse()
             body = json.load(response)
             assert response.status == 200, body
@@ -64,6 +87,7 @@ class ClusterBehindDns(Cluster):
 
 class AcmeTest(ProgramTest):
     """A test with pebble, a proxy in front of it, and a DNS server that lists the running nodes."""
+
     nodes: ClusterBehindDns
 
     def start_servers(self, lifetime_s: int = 90 * 86_400, is_https_blocked: bool = False) -> None:
@@ -71,8 +95,15 @@ class AcmeTest(ProgramTest):
         self.dns_queries = itertools.count()
         dns = self.enterContext(Dns(lambda: self.dns_records()))
         # To simulate a blocked HTTPS port, give pebble a port on which nothing listens.
-        self.pebble = self.enterContext(Pebble(self.folder / "pebble", dns, free_port() if is_https_blocked else self.https_port,
-                                               self.redirect_port, lifetime_s))
+        self.pebble = self.enterContext(
+            Pebble(
+                self.folder / "pebble",
+                dns,
+                free_port() if is_https_blocked else self.https_port,
+                self.redirect_port,
+                lifetime_s,
+            )
+        )
         self.proxy = self.enterContext(AcmeProxy(self.pebble))
 
     def dns_records(self) -> list[str]:
@@ -94,7 +125,14 @@ class AcmeTest(ProgramTest):
             for node in self.nodes.ids:
                 if node > 1:
                     self.command("cp", "-a", folder / "tls1", folder / f"tls{node}")
-                self.nodes.flags[node] = ["--acme", self.proxy.directory, "--acme-ca", self.pebble.ca_file, "--acme-email", "ann@example.org"]
+                self.nodes.flags[node] = [
+                    "--acme",
+                    self.proxy.directory,
+                    "--acme-ca",
+                    self.pebble.ca_file,
+                    "--acme-email",
+                    "ann@example.org",
+                ]
             self.nodes.tls = ssl.create_default_context(cafile=folder / "tls1/authority.crt")
             yield
 
@@ -110,25 +148,36 @@ class AcmeTest(ProgramTest):
             self.nodes.kill_node(wait_until(self.nodes.running_leader, "a leader"))
             killed.set()
             return True
+
         self.proxy.intercept = intercept
         return killed
 
     def presented_serial(self, node: int) -> int:
         """Connects like a browser that trusts only pebble's root. Returns the certificate's serial number, or 0."""
         browser = ssl.create_default_context(cadata=self.pebble.root_pem())
-        browser.verify_flags |= 0x200000  # X509_V_FLAG_NO_CHECK_TIME, because some tests' certificates last only seconds.
-        with contextlib.suppress(OSError), socket.create_connection((self.nodes.address(node), self.https_port), TIMEOUT_S) as plain:
+        browser.verify_flags |= (
+            0x200000  # X509_V_FLAG_NO_CHECK_TIME, because some tests' certificates last only seconds.
+        )
+        with contextlib.suppress(OSError), socket.create_connection(
+            (self.nodes.address(node), self.https_port), TIMEOUT_S
+        ) as plain:
             with browser.wrap_socket(plain, server_hostname=DOMAIN) as connection:
                 return int(str((connection.getpeercert() or {})["serialNumber"]), 16)
         return 0
 
     def wait_for_certificate(self, number: int, timeout_s: float = TIMEOUT_S) -> None:
         """Waits until pebble has issued at least `number` certificates, and all running nodes present the newest."""
+
         def is_presented() -> bool:
             issued = list(self.pebble.issued())
-            return len(issued) >= number and all(self.presented_serial(node) == issued[-1] for node in list(self.nodes.running))
+            return len(issued) >= number and all(
+                self.presented_serial(node) == issued[-1] for node in list(self.nodes.running)
+            )
+
         wait_until(is_presented, f"all running nodes present certificate {number}", timeout_s)
 
     def wait_for_error(self, node: int, text: str) -> None:
-        wait_until(lambda: text in self.nodes.operate(node, "GetHealth").get("publicCertificate", {}).get("lastError", ""),
-                   f"node {node} reports: {text}")
+        wait_until(
+            lambda: text in self.nodes.operate(node, "GetHealth").get("publicCertificate", {}).get("lastError", ""),
+            f"node {node} reports: {text}",
+        )

@@ -23,13 +23,24 @@ from typing import Any, Self
 from fixtures import NEW_KEY_OPTIONS, ROOT, TIMEOUT_S, free_port, wait_until
 
 # The names of the ACME requests, by the first part of their path at pebble.
-REQUESTS = {"dir": "directory", "nonce-plz": "nonce", "sign-me-up": "new account", "my-account": "account",
-            "order-plz": "new order", "my-order": "order", "authZ": "authorization", "chalZ": "challenge",
-            "finalize-order": "finalize", "certZ": "certificate", "revoke-cert": "revoke"}
+REQUESTS = {
+    "dir": "directory",
+    "nonce-plz": "nonce",
+    "sign-me-up": "new account",
+    "my-account": "account",
+    "order-plz": "new order",
+    "my-order": "order",
+    "authZ": "authorization",
+    "chalZ": "challenge",
+    "finalize-order": "finalize",
+    "certZ": "certificate",
+    "revoke-cert": "revoke",
+}
 
 
 class ServerThread:
     """Runs `self.server` on a thread during a `with` block."""
+
     server: socketserver.BaseServer
 
     def __enter__(self) -> Self:
@@ -48,7 +59,7 @@ class Dns(ServerThread):
         class Handler(socketserver.BaseRequestHandler):
             def handle(self) -> None:
                 query, connection = self.request
-                question = query[12:query.index(0, 12) + 5]
+                question = query[12 : query.index(0, 12) + 5]
                 found = addresses() if question[-4:-2] == b"\0\1" else []
                 # Each record refers to the question's name, and has the type A, the class IN and a TTL of zero.
                 records = b"".join(b"\xc0\x0c\0\1\0\1\0\0\0\0\0\4" + socket.inet_aton(each) for each in found)
@@ -65,21 +76,61 @@ class Pebble:
     A node needs `directory` as its setting `acme`, and `ca_file` as `acme-ca`. Browsers need `root_pem()`.
     """
 
-    def __init__(self, folder: Path, dns: Dns, https_port: int = 443, http_port: int = 80, lifetime_s: int = 90 * 86_400,
-                 host: str = "127.0.0.1") -> None:
+    def __init__(
+        self,
+        folder: Path,
+        dns: Dns,
+        https_port: int = 443,
+        http_port: int = 80,
+        lifetime_s: int = 90 * 86_400,
+        host: str = "127.0.0.1",
+    ) -> None:
         folder.mkdir(exist_ok=True)
         self.host, self.port, self.management_port = host, free_port(), free_port()
         self.directory = f"https://{host}:{self.port}/dir"
         self.ca_file, self.key_file, self.log_file = folder / "server.crt", folder / "server.key", folder / "pebble.log"
-        subprocess.run(["openssl", "req", "-x509", *NEW_KEY_OPTIONS, "-keyout", self.key_file, "-out", self.ca_file, "-subj",
-                        "/CN=Test ACME server", "-addext", f"subjectAltName=IP:{host}"], check=True, capture_output=True)
+        subprocess.run(
+            [
+                "openssl",
+                "req",
+                "-x509",
+                *NEW_KEY_OPTIONS,
+                "-keyout",
+                self.key_file,
+                "-out",
+                self.ca_file,
+                "-subj",
+                "/CN=Test ACME server",
+                "-addext",
+                f"subjectAltName=IP:{host}",
+            ],
+            check=True,
+            capture_output=True,
+        )
         self.tls = ssl.create_default_context(cafile=self.ca_file)
-        (folder / "pebble.json").write_text(json.dumps({"pebble": {
-            "listenAddress": f"{host}:{self.port}", "managementListenAddress": f"{host}:{self.management_port}",
-            "certificate": str(self.ca_file), "privateKey": str(self.key_file), "tlsPort": https_port, "httpPort": http_port,
-            "certificateValidityPeriod": lifetime_s}}))
-        self.command = [shutil.which("pebble") or ROOT / "build/unpacked/usr/bin/pebble", "-strict",
-                        "-config", folder / "pebble.json", "-dnsserver", dns.address]
+        (folder / "pebble.json").write_text(
+            json.dumps(
+                {
+                    "pebble": {
+                        "listenAddress": f"{host}:{self.port}",
+                        "managementListenAddress": f"{host}:{self.management_port}",
+                        "certificate": str(self.ca_file),
+                        "privateKey": str(self.key_file),
+                        "tlsPort": https_port,
+                        "httpPort": http_port,
+                        "certificateValidityPeriod": lifetime_s,
+                    }
+                }
+            )
+        )
+        self.command = [
+            shutil.which("pebble") or ROOT / "build/unpacked/usr/bin/pebble",
+            "-strict",
+            "-config",
+            folder / "pebble.json",
+            "-dnsserver",
+            dns.address,
+        ]
 
     def __enter__(self) -> Self:
         """Starts the server. Pebble stores nothing, so each start has a new root and no accounts."""
@@ -116,8 +167,13 @@ class Pebble:
 
     def issued(self) -> dict[int, float]:
         """Returns the serial number and the Unix time of every certificate that was issued, oldest first."""
-        lines = re.findall(r"^Pebble (\S+ \S+) Issued certificate serial (\w+)", self.log_file.read_text(), re.MULTILINE)
-        return {int(serial, 16): datetime.datetime.strptime(f"{at} +0000", "%Y/%m/%d %H:%M:%S %z").timestamp() for at, serial in lines}
+        lines = re.findall(
+            r"^Pebble (\S+ \S+) Issued certificate serial (\w+)", self.log_file.read_text(), re.MULTILINE
+        )
+        return {
+            int(serial, 16): datetime.datetime.strptime(f"{at} +0000", "%Y/%m/%d %H:%M:%S %z").timestamp()
+            for at, serial in lines
+        }
 
     def is_revoked(self, serial: int) -> bool:
         return bool(json.loads(self.manage(f"/cert-status-by-serial/{serial:x}"))["Status"] == "Revoked")
@@ -141,7 +197,9 @@ class AcmeProxy(ServerThread):
                 request = REQUESTS[self.path.split("/")[1]]
                 if proxy.intercept("before", request):
                     return
-                connection = http.client.HTTPSConnection(pebble.host, pebble.port, timeout=TIMEOUT_S, context=pebble.tls)
+                connection = http.client.HTTPSConnection(
+                    pebble.host, pebble.port, timeout=TIMEOUT_S, context=pebble.tls
+                )
                 with contextlib.closing(connection):
                     # Pebble builds its URLs from the Host header, so they lead back to this proxy.
                     connection.request(self.command, self.path, body or None, dict(self.headers))

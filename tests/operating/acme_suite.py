@@ -15,7 +15,9 @@ from fixtures import BUILD, TIMEOUT_S, register, wait_until
 class Acme(AcmeTest):
     def plain_request(self, verb, path, **headers):
         """Sends a request to the redirect port of node 1, and returns the status and the Location header."""
-        with contextlib.closing(http.client.HTTPConnection(self.nodes.address(1), self.redirect_port, TIMEOUT_S)) as connection:
+        with contextlib.closing(
+            http.client.HTTPConnection(self.nodes.address(1), self.redirect_port, TIMEOUT_S)
+        ) as connection:
             connection.request(verb, path, headers=headers)
             response = connection.getresponse()
             return response.status, response.headers["Location"]
@@ -77,9 +79,27 @@ class Acme(AcmeTest):
     def test_settings_that_cannot_work_are_refused(self):
         self.parley("cluster", "init-tls", "tls")
         certificate, key = self.issue_certificate("own", "tls", "chat", hosts=f"DNS:{DOMAIN}")
-        common = (BUILD / "parleyd", "check-config", "--data", "data", "--tls", "tls", "--acme", "https://127.0.0.1:1/dir")
+        common = (
+            BUILD / "parleyd",
+            "check-config",
+            "--data",
+            "data",
+            "--tls",
+            "tls",
+            "--acme",
+            "https://127.0.0.1:1/dir",
+        )
         self.assertIn("not a domain name", self.command(*common, "--advertise-http", "https://127.0.0.1", code=2))
-        refusal = self.command(*common, "--advertise-http", f"https://{DOMAIN}", "--certificate", certificate, "--certificate-key", key, code=2)
+        refusal = self.command(
+            *common,
+            "--advertise-http",
+            f"https://{DOMAIN}",
+            "--certificate",
+            certificate,
+            "--certificate-key",
+            key,
+            code=2,
+        )
         self.assertRegex(refusal, "acme.*certificate|certificate.*acme")
 
 

@@ -33,6 +33,7 @@ class Message:
 @dataclasses.dataclass(frozen=True, order=True)
 class Item:
     """An activity item, as ListActivity returns it."""
+
     message: int
     kind: str
     is_unread: bool
@@ -55,9 +56,27 @@ class ActivityModel:
 
     # ---- Writes and their helpers. Each write takes the log position and the calling user first.
 
-    def send(self, position: int, user: int, room: str, mentioned: frozenset[int], mentions_all: bool, quoted: int, thread: int, also_to_room: bool) -> None:
-        message = Message(position, room, user, mentioned, mentions_all, self.messages[quoted].sender if quoted else None,
-                          thread, bool(thread) and not also_to_room)
+    def send(
+        self,
+        position: int,
+        user: int,
+        room: str,
+        mentioned: frozenset[int],
+        mentions_all: bool,
+        quoted: int,
+        thread: int,
+        also_to_room: bool,
+    ) -> None:
+        message = Message(
+            position,
+            room,
+            user,
+            mentioned,
+            mentions_all,
+            self.messages[quoted].sender if quoted else None,
+            thread,
+            bool(thread) and not also_to_room,
+        )
         if thread:
             if not self.replies[thread]:
                 self.follow_unless_unfollowed(self.messages[thread].sender, thread, self.last_reply(thread))
@@ -99,10 +118,14 @@ class ActivityModel:
         self.read_items[user].discard(message_id)
         if message.is_thread_only:
             before = self.thread_read_positions[user].get(message.thread)
-            self.thread_read_positions[user][message.thread] = message_id - 1 if before is None else min(before, message_id - 1)
+            self.thread_read_positions[user][message.thread] = (
+                message_id - 1 if before is None else min(before, message_id - 1)
+            )
             self.thread_items[user][message.thread] = True
         else:
-            self.room_read_positions[user, message.room] = min(self.room_read_positions[user, message.room], message_id - 1)
+            self.room_read_positions[user, message.room] = min(
+                self.room_read_positions[user, message.room], message_id - 1
+            )
 
     def follow(self, _position: int, user: int, thread: int, remove: bool) -> None:
         if remove:
@@ -127,19 +150,34 @@ class ActivityModel:
     # ---- Reads
 
     def unread_replies(self, user: int, thread: int) -> int:
-        return sum(each.sender != user and each.id > (self.thread_read_positions[user][thread] or 0) for each in self.replies[thread])
+        return sum(
+            each.sender != user and each.id > (self.thread_read_positions[user][thread] or 0)
+            for each in self.replies[thread]
+        )
 
     def items(self, user: int, room: str) -> list[Item]:
         """Returns the user's activity items in one room."""
-        items = [Item(each.id, kind, each.id not in self.read_items[user]) for each in self.by_room[room] if (kind := each.kind_for(user))]
-        items += [Item(thread, "THREAD", is_unread, min(self.unread_replies(user, thread), MAX_UNREAD_REPLIES))
-                  for thread, is_unread in self.thread_items[user].items() if self.messages[thread].room == room]
+        items = [
+            Item(each.id, kind, each.id not in self.read_items[user])
+            for each in self.by_room[room]
+            if (kind := each.kind_for(user))
+        ]
+        items += [
+            Item(thread, "THREAD", is_unread, min(self.unread_replies(user, thread), MAX_UNREAD_REPLIES))
+            for thread, is_unread in self.thread_items[user].items()
+            if self.messages[thread].room == room
+        ]
         return items
 
     def room_counts(self, user: int, room: str, hide_thread_replies: bool) -> tuple[int, int, int]:
         """Returns the unread count, the mention count and the activity count of the user's room."""
-        unread = [each for each in self.by_room[room]
-                  if each.id > self.room_read_positions[user, room] and not (hide_thread_replies and each.is_thread_only)]
-        return (sum(each.sender != user for each in unread[-UNREAD_WINDOW:]),
-                min(UNREAD_WINDOW, sum(each.kind_for(user) is not None for each in unread)),
-                sum(each.is_unread for each in self.items(user, room)))
+        unread = [
+            each
+            for each in self.by_room[room]
+            if each.id > self.room_read_positions[user, room] and not (hide_thread_replies and each.is_thread_only)
+        ]
+        return (
+            sum(each.sender != user for each in unread[-UNREAD_WINDOW:]),
+            min(UNREAD_WINDOW, sum(each.kind_for(user) is not None for each in unread)),
+            sum(each.is_unread for each in self.items(user, room)),
+        )

@@ -47,7 +47,9 @@ class Activity(ProgramTest):
         wait_until(lambda: rooms_of(bob) == ["general"], "the existing account has joined the default room")
         code = read("AdminService/CreateInvitation", admin, roomIds=[plans])["code"]
         self.assertEqual(read("AccountService/GetLink", code=code)["link"]["rooms"], ["plans"])
-        write_and_retry_at_a_new_leader("AccountService/CreateAccount", "", name="cat", password=PASSWORD, invitation=code)
+        write_and_retry_at_a_new_leader(
+            "AccountService/CreateAccount", "", name="cat", password=PASSWORD, invitation=code
+        )
         cat = read("AccountService/LogIn", name="cat", password=PASSWORD)["token"]
         wait_until(lambda: rooms_of(cat) == ["general", "plans"], "the invited account has joined both rooms")
 
@@ -61,16 +63,22 @@ class Activity(ProgramTest):
         nodes.start()
         ann, bob = register(nodes), register(nodes, "bob")
         conversation = write(nodes, "MessageService/SendMessage", ann, recipient="bob", body="hello")["position"]
-        wait_until(lambda: retry_while_unavailable(lambda: nodes.call("MessageService/ListMessages", bob, 2))["messages"], "node 2 has the conversation")
+        wait_until(
+            lambda: retry_while_unavailable(lambda: nodes.call("MessageService/ListMessages", bob, 2))["messages"],
+            "node 2 has the conversation",
+        )
         watch = self.enterContext(socket.create_connection(("127.0.0.1", nodes.http[2])))
         watch.sendall(post("MessageService/Watch", bob, {"typing": True}))
         received = bytearray()
 
         # A typing notice may be lost, so the call is repeated, as a client does while its user types.
         def is_typing_seen() -> bool:
-            retry_while_unavailable(lambda: nodes.call("MessageService/SendTyping", ann, 1, conversationId=conversation))
+            retry_while_unavailable(
+                lambda: nodes.call("MessageService/SendTyping", ann, 1, conversationId=conversation)
+            )
             received.extend(watch.recv(65_536) if select.select([watch], [], [], 0)[0] else b"")
             return b'"typing"' in received
+
         wait_until(is_typing_seen, "bob's watch reports that ann is typing")
 
 

@@ -12,14 +12,27 @@ from activity_model import ActivityModel, Item, Message
 from fixtures import Cluster
 from room_workload import RoomWorkload, User
 
-ACTION_WEIGHTS = {"send": 8, "edit": 2, "retract": 1, "read_room": 3, "read_item": 3, "mark_unread": 1, "follow": 2, "read_thread": 2}
+ACTION_WEIGHTS = {
+    "send": 8,
+    "edit": 2,
+    "retract": 1,
+    "read_room": 3,
+    "read_item": 3,
+    "mark_unread": 1,
+    "follow": 2,
+    "read_thread": 2,
+}
 MAX_PARTICIPANTS = 5
 
 ThreadSummary = tuple[int, int, list[int]]  # The number of replies, the id of the newest reply, and the participants.
 
 
 def listed_summary(thread: dict[str, Any]) -> ThreadSummary:
-    return thread.get("replyCount", 0), int(thread.get("lastReplyId", 0)), [int(each) for each in thread.get("participantIds", [])]
+    return (
+        thread.get("replyCount", 0),
+        int(thread.get("lastReplyId", 0)),
+        [int(each) for each in thread.get("participantIds", [])],
+    )
 
 
 def expected_summary(replies: list[Message]) -> ThreadSummary:
@@ -37,7 +50,9 @@ class ActivityWorkload(RoomWorkload):
         self.thread_of: dict[int, int] = {}  # By message: the id of the thread that the message is in, or can start.
         self.own: dict[User, list[tuple[int, str]]] = defaultdict(list)  # The messages that each user can still change.
 
-    async def perform(self, user: User, method: str, fields: dict[str, Any], in_model: Callable[..., None], *arguments: Any) -> int:
+    async def perform(
+        self, user: User, method: str, fields: dict[str, Any], in_model: Callable[..., None], *arguments: Any
+    ) -> int:
         position = await self.write(user, method, **fields)
         self.journal.append((position, in_model, (user.id, *arguments)))
         return position
@@ -56,11 +71,27 @@ class ActivityWorkload(RoomWorkload):
         quoted = self.random.choice(recent) if recent and self.random.random() < 0.2 else 0
         parent = self.random.choice(recent) if recent and self.random.random() < 0.5 else 0
         also_to_room = bool(parent) and self.random.random() < 0.2
-        fields = {"roomId": room, "body": body + " @all" * says_all, "replyTo": quoted, "threadId": parent, "alsoToRoom": also_to_room}
+        fields = {
+            "roomId": room,
+            "body": body + " @all" * says_all,
+            "replyTo": quoted,
+            "threadId": parent,
+            "alsoToRoom": also_to_room,
+        }
         is_owner = user is self.members[room][0]
         thread = self.thread_of.get(parent, 0)
-        message = await self.perform(user, "MessageService/SendMessage", fields, ActivityModel.send,
-                                     room, mentioned, says_all and is_owner, quoted, thread, also_to_room)
+        message = await self.perform(
+            user,
+            "MessageService/SendMessage",
+            fields,
+            ActivityModel.send,
+            room,
+            mentioned,
+            says_all and is_owner,
+            quoted,
+            thread,
+            also_to_room,
+        )
         self.thread_of[message] = thread or message
         self.recent[room].append(message)
         self.own[user].append((message, room))
@@ -68,10 +99,19 @@ class ActivityWorkload(RoomWorkload):
     async def change_own_message(self, user: User, action: str) -> None:
         message, room = self.own[user].pop()
         if action == "retract":
-            await self.perform(user, "MessageService/RetractMessage", {"messageId": message}, ActivityModel.retract, message)
+            await self.perform(
+                user, "MessageService/RetractMessage", {"messageId": message}, ActivityModel.retract, message
+            )
         else:
             body, mentioned = self.random_text(user, room)
-            await self.perform(user, "MessageService/EditMessage", {"messageId": message, "body": f"edited: {body}"}, ActivityModel.edit, message, mentioned)
+            await self.perform(
+                user,
+                "MessageService/EditMessage",
+                {"messageId": message, "body": f"edited: {body}"},
+                ActivityModel.edit,
+                message,
+                mentioned,
+            )
 
     async def do_random_action(self, user: User) -> None:
         action = self.random.choices(list(ACTION_WEIGHTS), list(ACTION_WEIGHTS.values()))[0]
@@ -83,25 +123,64 @@ class ActivityWorkload(RoomWorkload):
         message = self.random.choice(self.recent[room][-20:])
         thread, remove = self.thread_of[message], self.random.random() < 0.5
         calls: dict[str, tuple[Any, ...]] = {
-            "read_room": ("RoomService/MarkRoomRead", {"roomId": room, "upTo": message}, ActivityModel.mark_room_read, room, message),
-            "read_item": ("ActivityService/MarkActivityRead", {"messageIds": [message]}, ActivityModel.mark_item_read, message),
+            "read_room": (
+                "RoomService/MarkRoomRead",
+                {"roomId": room, "upTo": message},
+                ActivityModel.mark_room_read,
+                room,
+                message,
+            ),
+            "read_item": (
+                "ActivityService/MarkActivityRead",
+                {"messageIds": [message]},
+                ActivityModel.mark_item_read,
+                message,
+            ),
             "mark_unread": ("ActivityService/MarkUnread", {"messageId": message}, ActivityModel.mark_unread, message),
-            "follow": ("ActivityService/FollowThread", {"threadId": thread, "remove": remove}, ActivityModel.follow, thread, remove),
-            "read_thread": ("ActivityService/MarkThreadRead", {"threadId": thread, "upTo": message}, ActivityModel.mark_thread_read, thread, message)}
+            "follow": (
+                "ActivityService/FollowThread",
+                {"threadId": thread, "remove": remove},
+                ActivityModel.follow,
+                thread,
+                remove,
+            ),
+            "read_thread": (
+                "ActivityService/MarkThreadRead",
+                {"threadId": thread, "upTo": message},
+                ActivityModel.mark_thread_read,
+                thread,
+                message,
+            ),
+        }
         await self.perform(user, *calls[action])
 
     def check_room_counts(self, model: ActivityModel, user: User, hide: bool) -> None:
-        listed = {room["id"]: (room["seat"]["unreadCount"], room["seat"]["mentionCount"], room["seat"]["activityCount"]) for room in self.cluster.pages(
-            "RoomService/ListRooms", "rooms", user.token, user.node, joinedOnly=True, hideThreadReplies=hide)}
+        listed = {
+            room["id"]: (room["seat"]["unreadCount"], room["seat"]["mentionCount"], room["seat"]["activityCount"])
+            for room in self.cluster.pages(
+                "RoomService/ListRooms", "rooms", user.token, user.node, joinedOnly=True, hideThreadReplies=hide
+            )
+        }
         expected = {room: model.room_counts(user.id, room, hide) for room in user.read_positions}
-        assert listed == expected, f"{user.name} has other counts with hideThreadReplies={hide}: {listed}, expected {expected}"
+        assert (
+            listed == expected
+        ), f"{user.name} has other counts with hideThreadReplies={hide}: {listed}, expected {expected}"
 
     def check_items(self, model: ActivityModel, user: User) -> int:
         """Compares one user's activity items with the model's, and returns their number."""
-        listed = sorted(Item(int(each["message"]["id"]), each["kind"].removeprefix("ACTIVITY_KIND_"), each["unread"], each["unreadReplies"])
-                        for each in self.cluster.pages("ActivityService/ListActivity", "items", user.token, user.node))
+        listed = sorted(
+            Item(
+                int(each["message"]["id"]),
+                each["kind"].removeprefix("ACTIVITY_KIND_"),
+                each["unread"],
+                each["unreadReplies"],
+            )
+            for each in self.cluster.pages("ActivityService/ListActivity", "items", user.token, user.node)
+        )
         expected = sorted(each for room in user.read_positions for each in model.items(user.id, room))
-        assert listed == expected, f"{user.name} has other items: extra {set(listed) - set(expected)}, missing {set(expected) - set(listed)}"
+        assert (
+            listed == expected
+        ), f"{user.name} has other items: extra {set(listed) - set(expected)}, missing {set(expected) - set(listed)}"
         total = self.cluster.call("ActivityService/ListActivity", user.token, user.node, pageSize=1)["unreadCount"]
         assert total == sum(each.is_unread for each in expected), f"{user.name} has another total: {total}"
         return len(listed)
@@ -117,8 +196,21 @@ class ActivityWorkload(RoomWorkload):
         for user, hide in itertools.product(self.users, (False, True)):
             self.check_room_counts(model, user, hide)
         for room, members in self.members.items():
-            listed = [(int(each["id"]), listed_summary(each["details"].get("thread", {}))) for each in self.cluster.pages(
-                "MessageService/ListMessages", "messages", members[0].token, members[0].node, conversationId=room, pageSize=500)]
-            assert listed == [(each.id, expected_summary(model.replies[each.id])) for each in model.by_room[room]], f"room {room} has other messages or threads"
-        return (f"{len(self.journal):,} writes, {sum(map(bool, model.replies.values())):,} threads, {items:,} activity items, "
-                f"{self.kills} leaders killed: every count and item equals the model's")
+            listed = [
+                (int(each["id"]), listed_summary(each["details"].get("thread", {})))
+                for each in self.cluster.pages(
+                    "MessageService/ListMessages",
+                    "messages",
+                    members[0].token,
+                    members[0].node,
+                    conversationId=room,
+                    pageSize=500,
+                )
+            ]
+            assert listed == [
+                (each.id, expected_summary(model.replies[each.id])) for each in model.by_room[room]
+            ], f"room {room} has other messages or threads"
+        return (
+            f"{len(self.journal):,} writes, {sum(map(bool, model.replies.values())):,} threads, {items:,} activity items, "
+            f"{self.kills} leaders killed: every count and item equals the model's"
+        )

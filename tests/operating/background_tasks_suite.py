@@ -50,8 +50,14 @@ class BackgroundTasks(ProgramTest):
         server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         server.settimeout(TIMEOUT_S)
         cluster = self.cluster(1, tls=True)
-        cluster.flags[1] += ["--acme", f"https://127.0.0.1:{server.getsockname()[1]}/directory",
-                             "--advertise-http", "https://chat.example.org", "--redirect-http", "off"]
+        cluster.flags[1] += [
+            "--acme",
+            f"https://127.0.0.1:{server.getsockname()[1]}/directory",
+            "--advertise-http",
+            "https://chat.example.org",
+            "--redirect-http",
+            "off",
+        ]
         cluster.start()
         self.enterContext(server.accept()[0])
         cluster.stop()
@@ -65,7 +71,16 @@ class BackgroundTasks(ProgramTest):
         key = self.folder / "backup.key"
         key.write_text("a secret of more than sixteen characters\n")
         key.chmod(0o600)
-        check = (BUILD / "parleyd", "check-config", "--data", "n1", "--backup-to", self.folder / "backups", "--backup-key-file", key)
+        check = (
+            BUILD / "parleyd",
+            "check-config",
+            "--data",
+            "n1",
+            "--backup-to",
+            self.folder / "backups",
+            "--backup-key-file",
+            key,
+        )
         self.assertRegex(self.command(*check, code=1), r"cannot start the node: .*backup\.key")
         os.chown(key, SERVICE_UID, SERVICE_UID)
         self.assertIn("good: ", self.command(*check))

@@ -11,8 +11,20 @@ import sqlite3
 import subprocess
 import unittest
 
-from fixtures import (BUILD, PASSWORD, ROOT, TIMEOUT_S, ProgramTest, free_port, inbox, register, send,
-                      sending_in_background, wait_until, write)
+from fixtures import (
+    BUILD,
+    PASSWORD,
+    ROOT,
+    TIMEOUT_S,
+    ProgramTest,
+    free_port,
+    inbox,
+    register,
+    send,
+    sending_in_background,
+    wait_until,
+    write,
+)
 
 
 class Backup(ProgramTest):
@@ -36,9 +48,11 @@ class Backup(ProgramTest):
         for node in (1, 2, 3):
             new.start_node(node)
         restored = inbox(new, ann, 3)
-        self.assertEqual(restored, acknowledged[:max(len(restored), 0 if backup["stale"] else before)])
+        self.assertEqual(restored, acknowledged[: max(len(restored), 0 if backup["stale"] else before)])
         self.assertEqual(inbox(new, ben, 2), inbox(old, ben))
-        self.assertGreater(int(write(new, "MessageService/SendMessage", ben, recipient="ann", body="again")["position"]), 1 << 32)
+        self.assertGreater(
+            int(write(new, "MessageService/SendMessage", ben, recipient="ann", body="again")["position"]), 1 << 32
+        )
         self.assertNotIn(backup["clusterId"], self.parley("cluster", "status", "--data", "new/n1"))
         self.parley_despite_elections("--timeout", 60, "cluster", "verify", "--data", "new/n1")
         new.stop()
@@ -50,10 +64,14 @@ class Backup(ProgramTest):
         self.parley("cluster", "backup", "file", "--data", "n1")
         old.stop()
         join = ["--join", f"127.0.0.1:{free_port()}"]
-        self.assertIn("a restored node starts a new cluster and joins no other; remove this setting",
-                      self.command(BUILD / "parleyd", "--data", "new/n1", "--restore", "file", *join, code=2))
-        self.assertIn("Start it without --restore, --cluster and --join",
-                      self.command(BUILD / "parleyd", "--id", 2, "--data", "new/n2", "--restore", "file", *join))
+        self.assertIn(
+            "a restored node starts a new cluster and joins no other; remove this setting",
+            self.command(BUILD / "parleyd", "--data", "new/n1", "--restore", "file", *join, code=2),
+        )
+        self.assertIn(
+            "Start it without --restore, --cluster and --join",
+            self.command(BUILD / "parleyd", "--id", 2, "--data", "new/n2", "--restore", "file", *join),
+        )
         new.start_node(2)  # The launcher passes --join to every node whose id exceeds the cluster's size.
         new.wait_for_log(2, "To keep this cluster, for example after a restore, remove that setting.")
         new.stop()
@@ -78,8 +96,12 @@ class Backup(ProgramTest):
         send(cluster, token, ["later"])
         self.assertIn("already exists", self.parley("cluster", "backup", "file", "--data", "n1", code=2))
         intact = (self.folder / "file").read_bytes()
-        for bad, error in ((intact[:300] + bytes([intact[300] ^ 4]) + intact[301:], "damaged"), (intact[:-1], "truncated"),
-                           (b"", "empty"), (b"SQLite format 3", "not a Parley backup")):
+        for bad, error in (
+            (intact[:300] + bytes([intact[300] ^ 4]) + intact[301:], "damaged"),
+            (intact[:-1], "truncated"),
+            (b"", "empty"),
+            (b"SQLite format 3", "not a Parley backup"),
+        ):
             (self.folder / "bad").write_bytes(bad)
             self.assertIn(error, self.parley("cluster", "backup", "--verify", "bad", code=1))
             self.assertIn(error, self.restore("bad", "fresh", code=1))
@@ -99,7 +121,12 @@ class Backup(ProgramTest):
         cluster.launch(1)
         self.assertEqual(cluster.running[1].wait(TIMEOUT_S), 1)
         self.assertIn("run --restore again", cluster.log_file(1).read_text())
-        subprocess.run(restore_command, input=(ROOT / "tests/released/format-1.backup").read_bytes(), stdout=subprocess.DEVNULL, check=True)
+        subprocess.run(
+            restore_command,
+            input=(ROOT / "tests/released/format-1.backup").read_bytes(),
+            stdout=subprocess.DEVNULL,
+            check=True,
+        )
         cluster.start()
         self.parley("--servers", f"127.0.0.1:{cluster.client[1]}", "login", "ann")
         self.assertIn("kept for ever", self.parley("inbox"))
@@ -110,10 +137,17 @@ class Backup(ProgramTest):
             self.command(BUILD / "parleyd", "--id", 1, "--data", "n1", *flags)
             cluster.start()
             token = cluster.call("AccountService/LogIn", name="ann", password=PASSWORD)["token"]
-            self.assertEqual(base64.b64decode(cluster.call("FileService/ReadFile", token, fileId=5)["data"]), b"a file of format 2\n")
+            self.assertEqual(
+                base64.b64decode(cluster.call("FileService/ReadFile", token, fileId=5)["data"]), b"a file of format 2\n"
+            )
             mark = "of-cluster-" + cluster.call("ClusterService/GetStatus", token)["clusterId"]
-            wait_until(lambda: [path.name for path in self.folder.glob("n1/blobs/of-*")] == [mark], "the blobs are marked as belonging only to this cluster")
-            cluster.start_node(2 if "--restore" in flags else 3)  # Add a member, so that --recover-alone has a node to drop.
+            wait_until(
+                lambda: [path.name for path in self.folder.glob("n1/blobs/of-*")] == [mark],
+                "the blobs are marked as belonging only to this cluster",
+            )
+            cluster.start_node(
+                2 if "--restore" in flags else 3
+            )  # Add a member, so that --recover-alone has a node to drop.
             cluster.stop()
 
     def test_doctor_reports_files_of_the_old_cluster_that_survived_a_restore(self) -> None:
@@ -152,7 +186,9 @@ class Backup(ProgramTest):
         self.parley("--servers", f"127.0.0.1:{cluster.client[1]}", "login", "ann")
         self.assertIn("603 messages", self.parley("export", "out"))
         bodies += ["mine", "a note"]
-        self.assertEqual([json.loads(line)["body"] for line in (self.folder / "out/messages.jsonl").read_text().splitlines()], bodies)
+        self.assertEqual(
+            [json.loads(line)["body"] for line in (self.folder / "out/messages.jsonl").read_text().splitlines()], bodies
+        )
         paragraphs = re.findall(r'<p dir="auto">([^<]*)</p></article>', (self.folder / "out/messages.html").read_text())
         self.assertEqual([html.unescape(text) for text in paragraphs], bodies)
         self.assertEqual(json.loads(self.parley("--json", "export", "again")), {"folder": "again", "messages": 603})

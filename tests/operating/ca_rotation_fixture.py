@@ -36,7 +36,9 @@ def measured_load(cluster: Cluster, token: str, senders: int, interval_s: float)
 
     def send_until_stopped(sender: int) -> None:
         port = cluster.http[cluster.ids[sender % len(cluster.ids)]]
-        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", port, timeout=TIMEOUT_S, context=cluster.tls)) as connection:
+        with contextlib.closing(
+            http.client.HTTPSConnection("127.0.0.1", port, timeout=TIMEOUT_S, context=cluster.tls)
+        ) as connection:
             connection.connect()
             while not stop.wait(interval_s):
                 began, body = time.monotonic(), request_id()
@@ -89,10 +91,13 @@ class RotationTest(ProgramTest):
         """Returns whether the node's peer port greets a client whose certificate is from the CA in `ca_folder`."""
         context = unverified_context()
         context.load_cert_chain(*self.issue_certificate("peer", ca_folder, "node 9"))
-        with socket.create_connection(("127.0.0.1", cluster.peer[node]), TIMEOUT_S) as plain, \
-                contextlib.suppress(ssl.SSLError, ConnectionError), context.wrap_socket(plain) as connection:
+        with socket.create_connection(("127.0.0.1", cluster.peer[node]), TIMEOUT_S) as plain, contextlib.suppress(
+            ssl.SSLError, ConnectionError
+        ), context.wrap_socket(plain) as connection:
             greeted = connection.recv(6) == b"PARLEY"
-            self.assertFalse(connection.session and connection.session.has_ticket, "a session could be resumed with the old key")
+            self.assertFalse(
+                connection.session and connection.session.has_ticket, "a session could be resumed with the old key"
+            )
             return greeted
         return False
 
@@ -100,7 +105,9 @@ class RotationTest(ProgramTest):
         for node in nodes:
             self.assertFalse(self.accepts_peer_from(cluster, node, "tls"))
             self.assertTrue(self.accepts_peer_from(cluster, node, f"tls{nodes[0]}"))
-            modes = {file.name: file.stat().st_mode & 0o777 for file in (self.folder / f"tls{node}").glob("*authority*")}
+            modes = {
+                file.name: file.stat().st_mode & 0o777 for file in (self.folder / f"tls{node}").glob("*authority*")
+            }
             self.assertEqual(modes, {"authority.crt": 0o644, "authority.key": 0o600})
 
     def rotate_under_load(self, nodes: int, senders: int, interval_s: float, rotations: int) -> tuple[Cluster, Load]:
@@ -113,8 +120,10 @@ class RotationTest(ProgramTest):
         self.assertTrue(self.accepts_peer_from(cluster, 1, "tls"))
         with measured_load(cluster, token, senders, interval_s) as load:
             for rotation in range(rotations):
-                self.assertIn("every node refuses the old key", self.parley(
-                    "--timeout", 100, "cluster", "rotate-ca", "--data", f"n{rotation % nodes + 1}"))
+                self.assertIn(
+                    "every node refuses the old key",
+                    self.parley("--timeout", 100, "cluster", "rotate-ca", "--data", f"n{rotation % nodes + 1}"),
+                )
         self.assertCountEqual(inbox(cluster, token), load.acknowledged)
         self.expect_only_new_ca(cluster, list(cluster.ids))
         return cluster, load

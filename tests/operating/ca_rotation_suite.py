@@ -23,19 +23,33 @@ class CaRotation(RotationTest):
         self.assertRaises(ssl.SSLCertVerificationError, cluster.request, 2, "GET", "/healthz")
         cluster.tls = ssl.create_default_context(cafile=self.folder / "tls1/authority.crt")
         self.assertEqual(cluster.request(2, "GET", "/healthz")[0], 200)
-        self.assertIn("DNS:example.org", self.command("openssl", "x509", "-in", "tls3/authority.crt", "-noout", "-text"))
+        self.assertIn(
+            "DNS:example.org", self.command("openssl", "x509", "-in", "tls3/authority.crt", "-noout", "-text")
+        )
         cluster.stop()
         key_line = (self.folder / "tls1/authority.key").read_bytes().splitlines()[2]
         for file in [*self.folder.glob("n?.log"), *self.folder.glob("n?/**/*")]:
             self.assertFalse(file.is_file() and key_line in file.read_bytes(), file)
 
     def wait_for_rotation(self, node: int) -> dict:
-        return json.loads(self.parley("--json", "--timeout", 100, "cluster", "rotate-ca", "--wait", "--data", f"n{node}"))
+        return json.loads(
+            self.parley("--json", "--timeout", 100, "cluster", "rotate-ca", "--wait", "--data", f"n{node}")
+        )
 
     def try_to_add(self, cluster: Cluster, node: int) -> str | None:
         """Runs `cluster add`, and returns its output. Returns None if an election kept the leader from deciding."""
-        done = self.run_program(BUILD / "parley", "--json", "--timeout", 2, "cluster", "add", "--data", "n1", node,
-                                f"127.0.0.1:{cluster.peer[node]}")
+        done = self.run_program(
+            BUILD / "parley",
+            "--json",
+            "--timeout",
+            2,
+            "cluster",
+            "add",
+            "--data",
+            "n1",
+            node,
+            f"127.0.0.1:{cluster.peer[node]}",
+        )
         output = done.stdout + done.stderr
         return output if done.returncode not in (3, 4) or "NOT_REACHED" in output else None
 
@@ -46,14 +60,19 @@ class CaRotation(RotationTest):
         obstacle = self.folder / "tls3/next-authority.pem"
         # A folder at this path keeps node 3 from storing the new CA, which is the rotation's first step.
         obstacle.mkdir()
-        with subprocess.Popen([BUILD / "parley", "--timeout", "100", "cluster", "rotate-ca", "--data", self.folder / "n1"],
-                              stderr=subprocess.PIPE, text=True) as interrupted:
+        with subprocess.Popen(
+            [BUILD / "parley", "--timeout", "100", "cluster", "rotate-ca", "--data", self.folder / "n1"],
+            stderr=subprocess.PIPE,
+            text=True,
+        ) as interrupted:
             self.assertIn("step 1 of 3", interrupted.stderr.readline())
             interrupted.terminate()
             self.assertIn("rotate-ca --wait", interrupted.stderr.read())
         self.assertEqual(interrupted.returncode, 4)
-        wait_until(lambda: all((self.folder / f"tls{node}/next-authority.pem").exists() for node in (1, 2)),
-                   "nodes 1 and 2 trust the new CA")
+        wait_until(
+            lambda: all((self.folder / f"tls{node}/next-authority.pem").exists() for node in (1, 2)),
+            "nodes 1 and 2 trust the new CA",
+        )
         cluster.wait_for_log(3, "the CA rotation cannot continue on this node")
         cluster.stop(signal.SIGKILL)
         for node in (1, 2):
@@ -66,8 +85,11 @@ class CaRotation(RotationTest):
         self.assertIn("CA is being rotated, wait until the rotation has finished", refusal)
         cluster.kill_node(4)
         self.assertIn("is being rotated", self.parley("cluster", "code", "tls1", code=1))
-        wait_until(lambda: "run parley cluster remove 3" in self.parley("cluster", "doctor", "--data", "n1", code=None),
-                   "doctor advises removing node 3 if it is lost", 30)
+        wait_until(
+            lambda: "run parley cluster remove 3" in self.parley("cluster", "doctor", "--data", "n1", code=None),
+            "doctor advises removing node 3 if it is lost",
+            30,
+        )
 
         obstacle.rmdir()
         cluster.start_node(3)
@@ -80,16 +102,21 @@ class CaRotation(RotationTest):
         # A join token consists of the CA's fingerprint and a secret. The secret of a token from before the rotation
         # must be refused even if it is combined with the new CA's fingerprint.
         peer = f"127.0.0.1:{cluster.peer[1]}"
-        self.assertIn("rejected this join token", self.parley(
-            "cluster", "join-tls", "tls4", peer, result["fingerprint"][:32] + unused_token[32:], code=1))
+        self.assertIn(
+            "rejected this join token",
+            self.parley("cluster", "join-tls", "tls4", peer, result["fingerprint"][:32] + unused_token[32:], code=1),
+        )
         self.parley("cluster", "join-tls", "tls4", peer, self.parley("cluster", "code", "tls1"))
         cluster.flags[4] = ["--tls", self.folder / "tls4"]
         cluster.start_node(4)
 
         # Removing a node that holds up a rotation needs no further command, because a second rotation follows.
         (self.folder / "tls4/next-authority.pem").mkdir()
-        with subprocess.Popen([BUILD / "parley", "--timeout", "100", "cluster", "rotate-ca", "--data", self.folder / "n1"],
-                              stderr=subprocess.PIPE, text=True) as interrupted:
+        with subprocess.Popen(
+            [BUILD / "parley", "--timeout", "100", "cluster", "rotate-ca", "--data", self.folder / "n1"],
+            stderr=subprocess.PIPE,
+            text=True,
+        ) as interrupted:
             self.assertIn("step 1 of 3", interrupted.stderr.readline())
             interrupted.terminate()
         self.assertIn("is shut out once the CA rotation that is in progress has finished", self.remove_node(4))
@@ -107,7 +134,9 @@ class CaRotation(RotationTest):
 
         self.assertIn("every node refuses the old key", self.remove_node(3, "--rotate-ca"))
         self.expect_only_new_ca(cluster, [1, 2])
-        self.assertEqual((self.folder / "tls3/authority.key").read_text(), (self.folder / "tls/authority.key").read_text())
+        self.assertEqual(
+            (self.folder / "tls3/authority.key").read_text(), (self.folder / "tls/authority.key").read_text()
+        )
 
         keyboard, terminal = pty.openpty()
         self.addCleanup(os.close, keyboard)

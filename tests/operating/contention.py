@@ -43,8 +43,14 @@ def perform(connection: http.client.HTTPConnection, request: Request) -> int:
 
 def cpu_seconds(pid: int, thread_name: str = "") -> float:
     """Returns the CPU time of the process's threads, or of those with the given name."""
-    return sum(int((task / "schedstat").read_text().split()[0]) for task in Path(f"/proc/{pid}/task").iterdir()
-               if thread_name in ("", (task / "comm").read_text().strip())) / 1e9
+    return (
+        sum(
+            int((task / "schedstat").read_text().split()[0])
+            for task in Path(f"/proc/{pid}/task").iterdir()
+            if thread_name in ("", (task / "comm").read_text().strip())
+        )
+        / 1e9
+    )
 
 
 @contextlib.contextmanager
@@ -109,7 +115,7 @@ def watching(port: int, token: str, count: int, marker: bytes, codec: str = "jso
                 data = tails[key.fileobj] + key.fileobj.recv(1 << 18)
                 assert b"resource_exhausted" not in data[-500:], "a watcher was cut off"
                 received.value += data.count(marker)
-                tails[key.fileobj] = data[1 - len(marker):]
+                tails[key.fileobj] = data[1 - len(marker) :]
         for connection, _ in responses:
             connection.close()
 
@@ -122,8 +128,10 @@ def bystander_latencies(port: int, token: str, name: str, is_done: Callable[[], 
     """Alternately sends a message to the account `name` and reads a page of messages, until `is_done()`. Returns the
     duration of each call in seconds.
     """
-    requests = (ordinary_request("SendMessage", token, recipient=name, body="x" * 200),
-                ordinary_request("ListMessages", token, pageSize=20, newestFirst=True))
+    requests = (
+        ordinary_request("SendMessage", token, recipient=name, body="x" * 200),
+        ordinary_request("ListMessages", token, pageSize=20, newestFirst=True),
+    )
     latencies: list[float] = []
     give_up_at = time.monotonic() + TIMEOUT_S
     with contextlib.closing(connect(port)) as connection:

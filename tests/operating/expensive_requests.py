@@ -19,20 +19,27 @@ LONGEST_BODY = "\x01" * 16_384  # Each of these characters takes six bytes in JS
 
 
 def public_methods() -> list[MethodDescriptor]:
-    return [method for module in (v1, health) for service in module.DESCRIPTOR.services_by_name.values()
-            for method in service.methods]
+    return [
+        method
+        for module in (v1, health)
+        for service in module.DESCRIPTOR.services_by_name.values()
+        for method in service.methods
+    ]
 
 
 @dataclass(frozen=True)
 class Request:
     """An HTTP request, ready to send."""
+
     path: str
     headers: dict[str, str]
     body: bytes
     is_stream: bool = False
 
 
-def make_request(method: MethodDescriptor, codec: str, message: bytes, compressed: bool = False, token: str = "") -> Request:
+def make_request(
+    method: MethodDescriptor, codec: str, message: bytes, compressed: bool = False, token: str = ""
+) -> Request:
     is_stream = bool(method.server_streaming)
     headers = {"Content-Type": f"application/connect+{codec}" if is_stream else f"application/{codec}"}
     if token:
@@ -54,7 +61,7 @@ def hook_post(token: str, payload: bytes) -> Request:
 
 
 def varint(number: int) -> bytes:
-    return bytes([number]) if number < 0x80 else bytes([number & 0x7f | 0x80]) + varint(number >> 7)
+    return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + varint(number >> 7)
 
 
 def json_shapes(method: MethodDescriptor, size_bytes: int) -> Iterator[tuple[str, bytes]]:
@@ -84,7 +91,9 @@ def binary_shapes(method: MethodDescriptor, size_bytes: int) -> Iterator[tuple[s
     yield "deep nesting", filled(b"\x7b" * 90 + b"\x7c" * 90)  # Nested groups in field 15.
     for field in method.input_type.fields:
         if field.label == FieldDescriptor.LABEL_REPEATED:
-            yield f"many {field.name}", filled(delimited(field, b"")) if field.message_type else delimited(field, b"\x01" * (size_bytes - 8))
+            yield f"many {field.name}", filled(delimited(field, b"")) if field.message_type else delimited(
+                field, b"\x01" * (size_bytes - 8)
+            )
         elif field.type in (FieldDescriptor.TYPE_STRING, FieldDescriptor.TYPE_BYTES):
             yield f"long {field.name}", delimited(field, "é".encode() * (size_bytes // 2 - 4))
 
@@ -100,7 +109,10 @@ def largest_valid_message(method: MethodDescriptor, codec: str, values: dict[str
     The caller chooses values that ask for as much work as the method allows.
     """
     module = v1 if method.input_type.file is v1.DESCRIPTOR else health
-    fields = {field.name: 1 if field.enum_type else values[field.name] for field in method.input_type.fields
-              if field.enum_type or field.name in values}
+    fields = {
+        field.name: 1 if field.enum_type else values[field.name]
+        for field in method.input_type.fields
+        if field.enum_type or field.name in values
+    }
     message = getattr(module, method.input_type.name)(**fields)
     return json_format.MessageToJson(message, indent=None).encode() if codec == "json" else message.SerializeToString()

@@ -24,14 +24,20 @@ class FileMembershipTest(ProgramTest):
 
     def call(self, connection: http.client.HTTPConnection, method: str, **fields: Any) -> Any:
         """Like Cluster.call, but on a connection that stays open."""
+
         def attempt() -> Any:
-            connection.request("POST", f"/parley.v1.{method}", json.dumps(fields),
-                               {"Content-Type": "application/json", "Authorization": f"Bearer {self.token}"})
+            connection.request(
+                "POST",
+                f"/parley.v1.{method}",
+                json.dumps(fields),
+                {"Content-Type": "application/json", "Authorization": f"Bearer {self.token}"},
+            )
             response = connection.getresponse()
             body = json.load(response)
             if response.status != 200:
                 raise Refused(response.status, body)
             return body
+
         return retry_while_unavailable(attempt)
 
     def connect(self, node: int) -> contextlib.closing[http.client.HTTPConnection]:
@@ -43,10 +49,22 @@ class FileMembershipTest(ProgramTest):
             with self.connect(min(self.nodes.running)) as connection:
                 for number in range(first, first + FILES_PER_MESSAGE):
                     content = f"This is file {number}.\n".encode() * 50
-                    file = self.call(connection, "FileService/CreateFile", requestId=request_id(), name=f"{number}.txt", sizeBytes=len(content))["fileId"]
+                    file = self.call(
+                        connection,
+                        "FileService/CreateFile",
+                        requestId=request_id(),
+                        name=f"{number}.txt",
+                        sizeBytes=len(content),
+                    )["fileId"]
                     self.call(connection, "FileService/WriteFile", fileId=file, data=base64.b64encode(content).decode())
                     sent[file] = content
-                self.call(connection, "MessageService/SendMessage", requestId=request_id(), recipient="ann", fileIds=list(sent))
+                self.call(
+                    connection,
+                    "MessageService/SendMessage",
+                    requestId=request_id(),
+                    recipient="ann",
+                    fileIds=list(sent),
+                )
             return sent
 
         with ThreadPoolExecutor(2 * CONNECTIONS) as pool:
@@ -80,16 +98,23 @@ class FileMembershipTest(ProgramTest):
         """Runs `parley cluster replace`. It retries because the leader takes a moment to notice that the node has
         stopped.
         """
-        wait_until(lambda: "can now be replaced" in self.cluster_command("replace", node, code=None), f"node {node} is replaced")
+        wait_until(
+            lambda: "can now be replaced" in self.cluster_command("replace", node, code=None),
+            f"node {node} is replaced",
+        )
 
     def assert_all_files_open(self) -> None:
         def read_share(node: int, first: int) -> None:
             with self.connect(node) as connection:
                 for file, content in list(self.files.items())[first::CONNECTIONS]:
-                    self.assertEqual(base64.b64decode(self.call(connection, "FileService/ReadFile", fileId=file)["data"]), content)
+                    self.assertEqual(
+                        base64.b64decode(self.call(connection, "FileService/ReadFile", fileId=file)["data"]), content
+                    )
 
         with ThreadPoolExecutor(CONNECTIONS) as pool:
-            for reading in [pool.submit(read_share, node, first) for node in self.nodes.running for first in range(CONNECTIONS)]:
+            for reading in [
+                pool.submit(read_share, node, first) for node in self.nodes.running for first in range(CONNECTIONS)
+            ]:
                 reading.result()
 
     def assert_files_survive_killing(self, *minority: int) -> None:

@@ -32,8 +32,10 @@ class FileMembership(FileMembershipTest):
             self.nodes.launch(node)
         self.wait_until_all_are_ready()  # The nodes become ready although neither can fetch the files.
         for command in ("replace", "remove"):
-            self.assertIn("node 1 lacks 20 of 20 chunks",
-                          self.parley_despite_elections("--timeout", 30, "cluster", command, 3, "--data", "n1", code=1))
+            self.assertIn(
+                "node 1 lacks 20 of 20 chunks",
+                self.parley_despite_elections("--timeout", 30, "cluster", command, 3, "--data", "n1", code=1),
+            )
         self.start_until_ready(3)
         self.nodes.kill_node(3)
         self.assert_all_files_open()

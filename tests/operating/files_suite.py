@@ -16,14 +16,27 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from fixtures import (BUILD, TIMEOUT_S, CliTest, DelayedLink, memory_mib, register, request_id, retry_while_unavailable,
-                      wait_until, write)
+from fixtures import (
+    BUILD,
+    TIMEOUT_S,
+    CliTest,
+    DelayedLink,
+    memory_mib,
+    register,
+    request_id,
+    retry_while_unavailable,
+    wait_until,
+    write,
+)
 
 CHUNK_BYTES = 262_144
 
 
 def hashes_of(content: bytes) -> set[str]:
-    return {hashlib.blake2b(content[at:at + CHUNK_BYTES], digest_size=32).hexdigest() for at in range(0, len(content), CHUNK_BYTES)}
+    return {
+        hashlib.blake2b(content[at : at + CHUNK_BYTES], digest_size=32).hexdigest()
+        for at in range(0, len(content), CHUNK_BYTES)
+    }
 
 
 def flip_bit(path: Path, at: int = -100) -> None:
@@ -50,10 +63,16 @@ class Files(CliTest):
         return str(self.json_rows("bob", "files", "--limit", 1)[0]["details"]["files"][0]["id"])
 
     def get(self, file: str, node: int = 1, verb: str = "GET", **headers: str) -> Any:
-        return self.nodes.request(node, verb, f"/files/{file}", None, {"Authorization": f"Bearer {self.token('bob')}"} | headers)
+        return self.nodes.request(
+            node, verb, f"/files/{file}", None, {"Authorization": f"Bearer {self.token('bob')}"} | headers
+        )
 
     def blobs(self, node: int) -> dict[str, Path]:
-        return {path.name: path for path in self.nodes.folder.glob(f"n{node}/blobs/??/*") if not path.name.startswith("incoming")}
+        return {
+            path.name: path
+            for path in self.nodes.folder.glob(f"n{node}/blobs/??/*")
+            if not path.name.startswith("incoming")
+        }
 
     def wait_until_all_nodes_hold(self, hashes: set[str]) -> None:
         for node in self.nodes.running:
@@ -65,8 +84,14 @@ class Files(CliTest):
         return self.command("bash", "-c", functions + line, code=code)
 
     def start_upload(self, name: str) -> subprocess.Popen[bytes]:
-        sender = self.enterContext(subprocess.Popen([*self.cli_command("ann"), "send", "bob", "--file", name], cwd=self.folder,
-                                                    env=os.environ | {"XDG_CONFIG_HOME": str(self.folder)}, stdout=subprocess.DEVNULL))
+        sender = self.enterContext(
+            subprocess.Popen(
+                [*self.cli_command("ann"), "send", "bob", "--file", name],
+                cwd=self.folder,
+                env=os.environ | {"XDG_CONFIG_HOME": str(self.folder)},
+                stdout=subprocess.DEVNULL,
+            )
+        )
         self.addCleanup(sender.kill)
         return sender
 
@@ -76,25 +101,42 @@ class Files(CliTest):
         self.assertIn(f"(file {file}, 1.5 KB): .Über_ sicht.txt", self.run_as("bob", "inbox"))
         self.assertEqual(self.run_as("bob", "get", file), "saved _Über_ sicht.txt (1.5 KB)\n")
         self.assertIn("already exists", self.run_as("bob", "get", file, code=2))
-        self.assertEqual((self.folder / self.json_rows("bob", "get", self.send(b"", "e" * 255))[0]["path"]).read_bytes(), b"")
+        self.assertEqual(
+            (self.folder / self.json_rows("bob", "get", self.send(b"", "e" * 255))[0]["path"]).read_bytes(), b""
+        )
         self.shell("ann room create general && bob join general")
         send_command = f"seq 200000 | ann send '#general' --request-id {request_id()} --file - --file <(echo two) both"
         self.assertEqual(self.shell(send_command), self.shell(send_command))
         self.assertEqual(len(self.run_as("bob", "files", "#general").splitlines()), 2)
         self.shell(f"bob get {self.newest_file_id()} -o - | cmp - <(seq 200000)")
-        self.shell("echo GIF89a >face && ann me --picture face && ann room picture general - <face && echo '<svg/>' >a.png")
-        self.assertEqual(self.run_as("bob", "get", self.json_rows("bob", "rooms")[0]["pictureId"], "-o", "-"), "GIF89a\n")
+        self.shell(
+            "echo GIF89a >face && ann me --picture face && ann room picture general - <face && echo '<svg/>' >a.png"
+        )
+        self.assertEqual(
+            self.run_as("bob", "get", self.json_rows("bob", "rooms")[0]["pictureId"], "-o", "-"), "GIF89a\n"
+        )
         before = self.run_as("ann", "files", "--mine")
-        self.assertIn("file: 1.5 MB", self.parley("admin", "limits", "--data", "n1", "--file", " 1.5 mb", "--account", "2MiB"))
+        self.assertIn(
+            "file: 1.5 MB", self.parley("admin", "limits", "--data", "n1", "--file", " 1.5 mb", "--account", "2MiB")
+        )
         self.assertIn("file     1.5 MB\naccount  2.1 MB", self.parley("admin", "limits", "--data", "n1"))
         for line, code, message in (
-                ("ann send bob --file nothing", 2, "No such file"), ("ann send bob --file .", 2, "folder"), ("ann send bob", 2, "TEXT is required"),
-                ("ann send cy --file a.png", 1, "cy: "), ("ann send bob --file - -", 2, "only once"),
-                ("yes | ann send bob --file -", 1, "1.5 MB, which is the size limit; an admin can raise"),
-                ("seq 200000 | ann send bob --file a.png --file -", 1, "your storage limit"), ("ann me --picture a.png", 1, "PNG"),
-                ("ann send bob --file a.png face", 2, "before each"), ("bob search stdin", 0, "both"),
-                ("bob admin limits --file 1", 1, "admin"), ("ann admin limits --file 2GB", 1, "1 GiB"), ("ann admin limits --file -1", 2, "not a size"),
-                (f"bob delete-file {file}", 1, "file was not found"), ("ann send bob try --file a.png 2>&1", 0, "--file was sent as part of the text")):
+            ("ann send bob --file nothing", 2, "No such file"),
+            ("ann send bob --file .", 2, "folder"),
+            ("ann send bob", 2, "TEXT is required"),
+            ("ann send cy --file a.png", 1, "cy: "),
+            ("ann send bob --file - -", 2, "only once"),
+            ("yes | ann send bob --file -", 1, "1.5 MB, which is the size limit; an admin can raise"),
+            ("seq 200000 | ann send bob --file a.png --file -", 1, "your storage limit"),
+            ("ann me --picture a.png", 1, "PNG"),
+            ("ann send bob --file a.png face", 2, "before each"),
+            ("bob search stdin", 0, "both"),
+            ("bob admin limits --file 1", 1, "admin"),
+            ("ann admin limits --file 2GB", 1, "1 GiB"),
+            ("ann admin limits --file -1", 2, "not a size"),
+            (f"bob delete-file {file}", 1, "file was not found"),
+            ("ann send bob try --file a.png 2>&1", 0, "--file was sent as part of the text"),
+        ):
             self.assertIn(message, self.shell(line, code), line)
         self.assertEqual(self.run_as("ann", "files", "--mine"), before)
 
@@ -114,8 +156,10 @@ class Files(CliTest):
         file = self.send(content := random.randbytes(CHUNK_BYTES + 1), '."<ä>#.bin')
         self.assertIn("lacks some files", self.run_as("bob", "export", "out", "--files", code=1))
         self.assertTrue((self.folder / f'out/files/{file}/_"<ä>#.bin').read_bytes() == content)
-        self.assertRegex((self.folder / "out/messages.html").read_text(),
-                         f'file deleted.*\n.*file lost.*\n.*href="files/{file}/_%22%3C%C3%A4%3E%23.bin" dir="auto">."&lt;ä&gt;#.bin</a>')
+        self.assertRegex(
+            (self.folder / "out/messages.html").read_text(),
+            f'file deleted.*\n.*file lost.*\n.*href="files/{file}/_%22%3C%C3%A4%3E%23.bin" dir="auto">."&lt;ä&gt;#.bin</a>',
+        )
 
     def test_concurrent_downloads_do_not_overwrite_each_other(self) -> None:
         self.start_with_users(1)
@@ -124,20 +168,42 @@ class Files(CliTest):
 
     def test_downloads_have_safe_headers_support_ranges_and_need_authorization(self) -> None:
         self.start_with_users(1)
-        for name, shown_as in (("a.html", ""), ("a.svg", ""), ("a.exe", ""), ("a.pdf", "application/pdf"), ("a.csv", "text/plain; charset=utf-8")):
+        for name, shown_as in (
+            ("a.html", ""),
+            ("a.svg", ""),
+            ("a.exe", ""),
+            ("a.pdf", "application/pdf"),
+            ("a.csv", "text/plain; charset=utf-8"),
+        ):
             headers = self.get(self.send(b"<script>", name))[1]
             self.assertEqual(headers["Content-Type"], shown_as or "application/octet-stream")
             self.assertEqual(headers.get_content_disposition(), "inline" if shown_as else "attachment")
-            self.assertEqual((headers["X-Content-Type-Options"], headers["Content-Security-Policy"][:8]), ("nosniff", "sandbox;"))
+            self.assertEqual(
+                (headers["X-Content-Type-Options"], headers["Content-Security-Policy"][:8]), ("nosniff", "sandbox;")
+            )
         other, content = self.newest_file_id(), random.randbytes(3 * CHUNK_BYTES)
         file = self.send(content, 'ä "b".png')
         headers = self.get(f"{file}?download", verb="HEAD")[1]
-        self.assertEqual(headers["Content-Disposition"], """attachment; filename="__ _b_.png"; filename*=UTF-8''%C3%A4%20%22b%22.png""")
+        self.assertEqual(
+            headers["Content-Disposition"],
+            """attachment; filename="__ _b_.png"; filename*=UTF-8''%C3%A4%20%22b%22.png""",
+        )
         self.assertEqual(int(headers["Content-Length"]), len(content))
-        self.assertEqual(self.get(file, Range=f"bytes={CHUNK_BYTES - 2}-{CHUNK_BYTES + 1}")[::2], (206, content[CHUNK_BYTES - 2:CHUNK_BYTES + 2]))
+        self.assertEqual(
+            self.get(file, Range=f"bytes={CHUNK_BYTES - 2}-{CHUNK_BYTES + 1}")[::2],
+            (206, content[CHUNK_BYTES - 2 : CHUNK_BYTES + 2]),
+        )
         self.assertEqual(self.get(file, Range=f"bytes={3 * CHUNK_BYTES}-")[0], 416)
         path = "/" + self.nodes.call("FileService/GetFile", self.token("bob"), fileId=file)["path"]
-        self.command("curl", "-fsSo", "got", "--noproxy", "*", "--http2-prior-knowledge", f"http://127.0.0.1:{self.nodes.http[1]}{path}")
+        self.command(
+            "curl",
+            "-fsSo",
+            "got",
+            "--noproxy",
+            "*",
+            "--http2-prior-knowledge",
+            f"http://127.0.0.1:{self.nodes.http[1]}{path}",
+        )
         self.assertTrue((self.folder / "got").read_bytes() == content)
         self.run_as("cy", "register", "cy")
         self.assertEqual(self.get(file, Authorization=f"Bearer {self.token('cy')}")[0], 404)
@@ -154,14 +220,18 @@ class Files(CliTest):
         sender = self.start_upload("large")
 
         def leader() -> int:
-            leader_id = retry_while_unavailable(lambda: self.nodes.call("ClusterService/GetStatus", self.token("ann"), min(self.nodes.running)))["leaderId"]
+            leader_id = retry_while_unavailable(
+                lambda: self.nodes.call("ClusterService/GetStatus", self.token("ann"), min(self.nodes.running))
+            )["leaderId"]
             return leader_id if leader_id in self.nodes.running else 0
 
         def receiving_node() -> int:
             return max(self.nodes.running, key=lambda node: self.nodes.metric(node, "parley_http_received_bytes_total"))
 
         for chunks, victim in ((100, receiving_node), (300, leader)):
-            wait_until(lambda: max(len(self.blobs(node)) for node in self.nodes.running) > chunks, "the upload makes progress")
+            wait_until(
+                lambda: max(len(self.blobs(node)) for node in self.nodes.running) > chunks, "the upload makes progress"
+            )
             self.assertLess(memory_mib(sender.pid), 100)
             self.nodes.kill_node(wait_until(victim, "a node to kill"))
         self.assertEqual(sender.wait(TIMEOUT_S), 0)
@@ -200,7 +270,9 @@ class Files(CliTest):
                 self.nodes.kill_node(node)
             file = self.newest_file_id()
             for node in self.nodes.running:
-                wait_until(lambda: self.get(file, node)[2] == content, f"node {node} serves the file without {pair}", 30)
+                wait_until(
+                    lambda: self.get(file, node)[2] == content, f"node {node} serves the file without {pair}", 30
+                )
             for node in pair:
                 self.nodes.start_node(node)
 
@@ -215,7 +287,12 @@ class Files(CliTest):
         def upload_burst() -> bool:
             """Uploads small files concurrently, and returns whether the node has a journal afterwards."""
             with ThreadPoolExecutor(24) as pool:
-                files = list(pool.map(lambda _: self.nodes.call("FileService/CreateFile", token, name="a", sizeBytes=99)["fileId"], range(48)))
+                files = list(
+                    pool.map(
+                        lambda _: self.nodes.call("FileService/CreateFile", token, name="a", sizeBytes=99)["fileId"],
+                        range(48),
+                    )
+                )
                 contents.update({file: random.randbytes(99) for file in files})
                 list(pool.map(upload, files))
             return any(blobs.glob("journal-*"))
@@ -226,6 +303,7 @@ class Files(CliTest):
             if not (journals := b"".join(path.read_bytes() for path in blobs.glob("journal-*"))):
                 self.nodes.start_node(1)
             return journals
+
         journals = wait_until(kill_with_journal, "the node is killed before its checkpoint")
         for name, path in self.blobs(1).items():
             if bytes.fromhex(name) in journals:
@@ -250,13 +328,17 @@ class Files(CliTest):
         self.assertTrue(self.get(full_file)[2] == content)
         wait_until(lambda: self.blobs(1)[last].read_bytes() == content[-CHUNK_BYTES:], "the read repairs the blob")
         flip_bit(self.blobs(2)[last])
-        self.assertRegex(self.parley_despite_elections("cluster", "verify", "--data", "n1"),
-                         r"1 +3  complete\n +2 +3  complete; 1 repaired")
+        self.assertRegex(
+            self.parley_despite_elections("cluster", "verify", "--data", "n1"),
+            r"1 +3  complete\n +2 +3  complete; 1 repaired",
+        )
         self.assertTrue(self.blobs(2)[last].read_bytes() == content[-CHUNK_BYTES:])
         for node in self.nodes.ids:
             flip_bit(self.blobs(node)[last])
-        self.assertRegex(self.parley_despite_elections("cluster", "verify", "--data", "n1", code=1),
-                         f"(?s)1 chunk MISSING.*No intact copy[^\n]*\n  file {full_file} of ann: a.bin\n(?! )")
+        self.assertRegex(
+            self.parley_despite_elections("cluster", "verify", "--data", "n1", code=1),
+            f"(?s)1 chunk MISSING.*No intact copy[^\n]*\n  file {full_file} of ann: a.bin\n(?! )",
+        )
         self.assertRegex(self.parley("cluster", "doctor", "--data", "n1", code=1), r"is missing about 1 file chunk\b")
         self.assertIn("1 of their 3 chunks missing", self.parley("cluster", "backup", "b", "--data", "n1", code=1))
         self.assertIn("missing or damaged", self.run_as("bob", "get", full_file, code=1))
@@ -272,7 +354,7 @@ class Files(CliTest):
         self.start_with_users()
         self.send(b"text")
         self.wait_until_all_nodes_hold(hashes_of(b"text"))
-        blob, = self.blobs(2).values()
+        (blob,) = self.blobs(2).values()
         self.addCleanup(signal.signal, signal.SIGIO, signal.signal(signal.SIGIO, signal.SIG_IGN))
         blob_file = self.enterContext(blob.open())
 
@@ -281,8 +363,12 @@ class Files(CliTest):
             with contextlib.suppress(BlockingIOError):
                 return fcntl.fcntl(blob_file, fcntl.F_SETLEASE, fcntl.F_WRLCK) == 0
             return False
+
         wait_until(take_lease, "the node has closed the blob")
-        self.assertIn("node 2 has stopped making progress", self.parley("--timeout", 2, "cluster", "verify", "--data", "n1", code=3))
+        self.assertIn(
+            "node 2 has stopped making progress",
+            self.parley("--timeout", 2, "cluster", "verify", "--data", "n1", code=3),
+        )
 
     def test_backup_includes_blobs_that_its_node_lacks(self) -> None:
         self.start_with_users()
@@ -310,12 +396,18 @@ class Files(CliTest):
         self.start_with_users(1)
         file = self.send(b"early")
         self.run_as("ann", "admin", "limits", "--file", "1GB")
-        self.assertIn("no disk space", self.shell(f"head -c 130M /dev/urandom | ann send bob --request-id {request_id()} --file -", 1))
+        self.assertIn(
+            "no disk space",
+            self.shell(f"head -c 130M /dev/urandom | ann send bob --request-id {request_id()} --file -", 1),
+        )
         self.assertIn("no disk space", self.shell("echo late | ann send bob --file -", 1))
         self.run_as("ann", "send", "bob", "still here")
         self.assertEqual((self.get(file)[2], self.nodes.is_ready(1)), (b"early", True))
-        wait_until(lambda: "no free space for more files" in self.command(
-            "sh", "-c", f"! {BUILD}/parley cluster doctor --data n1", code=None), "doctor reports the full disk")
+        wait_until(
+            lambda: "no free space for more files"
+            in self.command("sh", "-c", f"! {BUILD}/parley cluster doctor --data n1", code=None),
+            "doctor reports the full disk",
+        )
         self.run_as("ann", "delete-file", self.json_rows("ann", "files", "--mine")[0]["id"])
         self.wait_until_all_nodes_hold(hashes_of(b"early"))
         self.send(b"late")

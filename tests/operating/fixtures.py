@@ -43,6 +43,7 @@ def retry_while_unavailable(action: Callable[[], Any]) -> Any:
     """Calls `action` until it succeeds, or until wait_until() times out. Retries only the errors that a stopped node or
     an election causes.
     """
+
     def attempt() -> list[Any]:
         try:
             return [action()]
@@ -54,6 +55,7 @@ def retry_while_unavailable(action: Callable[[], Any]) -> Any:
         except (OSError, http.client.HTTPException):
             pass
         return []
+
     return wait_until(attempt, "an answer")[0]
 
 
@@ -73,10 +75,14 @@ class LoginClient:
 
     def __init__(self, cluster: Cluster, node: int, address: str, **headers: str) -> None:
         self.connection = http.client.HTTPConnection("127.0.0.1", cluster.http[node], TIMEOUT_S, (address, 0))
-        self.headers = {"Content-Type": "application/json"} | {name.replace("_", "-"): value for name, value in headers.items()}
+        self.headers = {"Content-Type": "application/json"} | {
+            name.replace("_", "-"): value for name, value in headers.items()
+        }
 
     def log_in(self, name: str, password: str) -> Any:
-        self.connection.request("POST", "/parley.v1.AccountService/LogIn", json.dumps({"name": name, "password": password}), self.headers)
+        self.connection.request(
+            "POST", "/parley.v1.AccountService/LogIn", json.dumps({"name": name, "password": password}), self.headers
+        )
         return json.load(self.connection.getresponse())
 
     def close(self) -> None:
@@ -86,8 +92,15 @@ class LoginClient:
 def send(cluster: Cluster, token: str, bodies: list[str], recipient: str = "ann", node: int = 1) -> None:
     """Sends the messages in one call, and retries until all are acknowledged."""
     messages = [{"recipient": recipient, "body": body, "requestId": request_id()} for body in bodies]
-    wait_until(lambda: all(int(result["position"]) for result in retry_while_unavailable(
-        lambda: cluster.call("MessageService/SendMessages", token, node, messages=messages))["results"]), "all are sent")
+    wait_until(
+        lambda: all(
+            int(result["position"])
+            for result in retry_while_unavailable(
+                lambda: cluster.call("MessageService/SendMessages", token, node, messages=messages)
+            )["results"]
+        ),
+        "all are sent",
+    )
 
 
 def restore_without_log(cluster: Cluster) -> None:
@@ -95,6 +108,7 @@ def restore_without_log(cluster: Cluster) -> None:
 
     The restored log lacks the earlier entries, so a node that joins later needs a snapshot.
     """
+
     def run(*command: str | Path) -> None:
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL, timeout=10 * TIMEOUT_S)
 
@@ -107,8 +121,14 @@ def restore_without_log(cluster: Cluster) -> None:
 
 def inbox(cluster: Cluster, token: str, node: int = 1) -> list[str]:
     """Returns the bodies of all messages in the account's inbox."""
-    return list(retry_while_unavailable(lambda: [each["body"] for each in cluster.pages(
-        "MessageService/ListMessages", "messages", token, node, pageSize=500)]))
+    return list(
+        retry_while_unavailable(
+            lambda: [
+                each["body"]
+                for each in cluster.pages("MessageService/ListMessages", "messages", token, node, pageSize=500)
+            ]
+        )
+    )
 
 
 @contextlib.contextmanager
@@ -148,8 +168,15 @@ class ProgramTest(unittest.TestCase):
         return self.checked_output(self.run_program(*arguments, stdin=stdin), code)
 
     def run_program(self, *arguments: object, stdin: str = "") -> subprocess.CompletedProcess[str]:
-        return subprocess.run([str(word) for word in arguments], cwd=self.folder, input=stdin, capture_output=True, text=True,
-                              env=os.environ | {"XDG_CONFIG_HOME": str(self.folder), "HOME": str(self.folder)}, timeout=TIMEOUT_S)
+        return subprocess.run(
+            [str(word) for word in arguments],
+            cwd=self.folder,
+            input=stdin,
+            capture_output=True,
+            text=True,
+            env=os.environ | {"XDG_CONFIG_HOME": str(self.folder), "HOME": str(self.folder)},
+            timeout=TIMEOUT_S,
+        )
 
     def checked_output(self, done: subprocess.CompletedProcess[str], code: int | None) -> str:
         if code is not None:
@@ -171,9 +198,13 @@ class ProgramTest(unittest.TestCase):
         needs is stalled, which can happen on a busy machine, so the command is retried after that refusal. Returns the
         command's stdout and stderr.
         """
+
         def attempt() -> subprocess.CompletedProcess[str] | None:
-            done = self.run_program(BUILD / "parley", "--timeout", 60, "cluster", "remove", "--force", "--data", "n1", node, *flags)
+            done = self.run_program(
+                BUILD / "parley", "--timeout", 60, "cluster", "remove", "--force", "--data", "n1", node, *flags
+            )
             return None if "would have no majority" in done.stderr else done
+
         removal = wait_until(attempt, "the remaining voters respond")
         return self.checked_output(removal, 0) + removal.stderr
 
@@ -193,21 +224,47 @@ class ProgramTest(unittest.TestCase):
 
     def wait_for_client_addresses(self, cluster: Cluster, node: int) -> None:
         """Waits until the node has applied the log entries in which all members announce their client addresses."""
+
         def are_known() -> bool:
-            status = json.loads(self.parley("--json", "cluster", "status", "--data", cluster.data_folder(node), code=None))
+            status = json.loads(
+                self.parley("--json", "cluster", "status", "--data", cluster.data_folder(node), code=None)
+            )
             return all(member.get("clientAddr") for member in status.get("nodes", [{}]))
 
         wait_until(are_known, f"node {node} knows all client addresses")
 
-    def issue_certificate(self, name: str, ca_folder: str, subject: str, days: int = 30, hosts: str = "IP:127.0.0.1",
-                          *extensions: str) -> tuple[Path, Path]:
+    def issue_certificate(
+        self, name: str, ca_folder: str, subject: str, days: int = 30, hosts: str = "IP:127.0.0.1", *extensions: str
+    ) -> tuple[Path, Path]:
         """Issues a certificate with the openssl program, signed by the CA in `ca_folder`. Returns the certificate and
         key files.
         """
-        request = self.command("openssl", "req", *NEW_KEY_OPTIONS, "-keyout", f"{name}.key", "-subj", f"/CN={subject}",
-                               *(word for each in (f"subjectAltName={hosts}", *extensions) for word in ("-addext", each)))
-        self.command("openssl", "x509", "-req", "-CA", f"{ca_folder}/authority.crt", "-CAkey", f"{ca_folder}/authority.key",
-                     "-copy_extensions", "copy", "-days", days, "-out", f"{name}.crt", stdin=request)
+        request = self.command(
+            "openssl",
+            "req",
+            *NEW_KEY_OPTIONS,
+            "-keyout",
+            f"{name}.key",
+            "-subj",
+            f"/CN={subject}",
+            *(word for each in (f"subjectAltName={hosts}", *extensions) for word in ("-addext", each)),
+        )
+        self.command(
+            "openssl",
+            "x509",
+            "-req",
+            "-CA",
+            f"{ca_folder}/authority.crt",
+            "-CAkey",
+            f"{ca_folder}/authority.key",
+            "-copy_extensions",
+            "copy",
+            "-days",
+            days,
+            "-out",
+            f"{name}.crt",
+            stdin=request,
+        )
         return self.folder / f"{name}.crt", self.folder / f"{name}.key"
 
     def build_package(self, *options: str) -> Path:

@@ -54,8 +54,12 @@ class Health(ProgramTest):
         cluster.kill_node(3)
         self.assertIn("it is not running", self.may_restart(3))
         self.assertFalse(json.loads(self.may_restart(2, "--json", "--wait", "--timeout", 1, code=1))["mayRestart"])
-        with subprocess.Popen([BUILD / "parley", "cluster", "may-restart", "--wait", "--data", cluster.data_folder(1)],
-                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as waiting:
+        with subprocess.Popen(
+            [BUILD / "parley", "cluster", "may-restart", "--wait", "--data", cluster.data_folder(1)],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.PIPE,
+            text=True,
+        ) as waiting:
             try:
                 self.assertIn("waiting: ", waiting.stderr.readline())
                 cluster.launch(3)
@@ -66,7 +70,10 @@ class Health(ProgramTest):
         cluster.kill_node(2)
         cluster.kill_node(3)
         wait_until(lambda: self.responding(cluster, admin) == [1], "GetHealth works without a majority")
-        wait_until(lambda: self.health(cluster, admin)["findings"][0]["severity"] == "SEVERITY_ERROR", "the majority is reported")
+        wait_until(
+            lambda: self.health(cluster, admin)["findings"][0]["severity"] == "SEVERITY_ERROR",
+            "the majority is reported",
+        )
 
     def test_get_health_recognizes_running_nodes_that_have_lost_their_data(self) -> None:
         cluster = self.cluster(3, tls=True)
@@ -78,7 +85,9 @@ class Health(ProgramTest):
             shutil.rmtree(cluster.data_folder(node))
 
         def wait_for_remedy(text: str) -> None:
-            wait_until(lambda: text in self.health(cluster, admin)["findings"][0]["remedy"], f"the remedy says '{text}'")
+            wait_until(
+                lambda: text in self.health(cluster, admin)["findings"][0]["remedy"], f"the remedy says '{text}'"
+            )
 
         wait_for_remedy("start the missing nodes")
         cluster.launch(2)
@@ -92,9 +101,15 @@ class Health(ProgramTest):
         cluster.flags[1] = ["--backup-to", location / "parley"]
         cluster.start()
         self.assertIn("the chat pauses", self.may_restart(1, "--wait"))
-        wait_until(lambda: any(health == "wrong" and "last attempt failed" in what for health, what in self.doctor_on_backups()),
-                   "doctor reports the failure")
-        wait_until(lambda: cluster.metric(1, "parley_backup_last_attempt_failed") == 1, "the metric reports the failure")
+        wait_until(
+            lambda: any(
+                health == "wrong" and "last attempt failed" in what for health, what in self.doctor_on_backups()
+            ),
+            "doctor reports the failure",
+        )
+        wait_until(
+            lambda: cluster.metric(1, "parley_backup_last_attempt_failed") == 1, "the metric reports the failure"
+        )
         location.unlink()
         self.parley("cluster", "backups", "now", "--data", "n1")
         (health, what), *_ = self.doctor_on_backups()

@@ -56,19 +56,41 @@ class Alertmanager:
     def __init__(self, folder: Path, hook_url: str, environment: dict[str, str]) -> None:
         folder.mkdir()
         self.port, self.log_file, self.environment = free_port(), folder / "log", environment
-        (folder / "config.yml").write_text(json.dumps({
-            "global": {"resolve_timeout": "1h"},  # Alerts keep firing for this long, so none ends before it is posted.
-            "route": {"receiver": "chat", "group_by": ["alertname"], "group_wait": "0s", "group_interval": "10s"},
-            "receivers": [{"name": "chat", "slack_configs": [{"api_url": hook_url}]}]}))
+        (folder / "config.yml").write_text(
+            json.dumps(
+                {
+                    "global": {
+                        "resolve_timeout": "1h"
+                    },  # Alerts keep firing for this long, so none ends before it is posted.
+                    "route": {
+                        "receiver": "chat",
+                        "group_by": ["alertname"],
+                        "group_wait": "0s",
+                        "group_interval": "10s",
+                    },
+                    "receivers": [{"name": "chat", "slack_configs": [{"api_url": hook_url}]}],
+                }
+            )
+        )
         program, self.working_folder = alertmanager_program(folder)
-        self.command = [program, f"--config.file={folder / 'config.yml'}", f"--storage.path={folder}",
-                        f"--web.listen-address=127.0.0.1:{self.port}", f"--web.external-url=http://127.0.0.1:{self.port}",
-                        "--cluster.listen-address="]
+        self.command = [
+            program,
+            f"--config.file={folder / 'config.yml'}",
+            f"--storage.path={folder}",
+            f"--web.listen-address=127.0.0.1:{self.port}",
+            f"--web.external-url=http://127.0.0.1:{self.port}",
+            "--cluster.listen-address=",
+        ]
 
     def __enter__(self) -> Self:
         with self.log_file.open("ab") as log:
-            self.process = subprocess.Popen([str(word) for word in self.command], cwd=self.working_folder, env=self.environment,
-                                            stdout=log, stderr=log)
+            self.process = subprocess.Popen(
+                [str(word) for word in self.command],
+                cwd=self.working_folder,
+                env=self.environment,
+                stdout=log,
+                stderr=log,
+            )
         try:
             wait_until(self.is_ready, "Alertmanager is ready")
         except AssertionError:
@@ -126,7 +148,9 @@ class Receiver(ServerThread):
                 if len(body) < size_bytes:
                     return  # The node was killed while it sent the call.
                 status, content = receiver.responses.get(self.path, (200, None))
-                receiver.calls.append(Call(self.path, {name.lower(): value for name, value in self.headers.items()}, body.decode()))
+                receiver.calls.append(
+                    Call(self.path, {name.lower(): value for name, value in self.headers.items()}, body.decode())
+                )
                 if status == NO_RESPONSE:
                     receiver.closing.wait()
                     return
@@ -155,8 +179,10 @@ class Receiver(ServerThread):
 
     def wait_for(self, path: str, message: int) -> Call:
         """Waits for a call about the message, and returns the first one."""
-        calls = wait_until(lambda: [call for call in self.calls if call.path == path and call.data["message_id"] == str(message)],
-                           f"a call of {path} for message {message}")
+        calls = wait_until(
+            lambda: [call for call in self.calls if call.path == path and call.data["message_id"] == str(message)],
+            f"a call of {path} for message {message}",
+        )
         return calls[0]
 
 
@@ -185,8 +211,11 @@ class HookTest(IntegrationTest):
         named = {name.replace("_", "-"): value for name, value in headers.items()}
 
         def attempt() -> tuple[int, str] | None:
-            status, _, answer = retry_while_unavailable(lambda: self.nodes.request(self.any_node(), "POST", f"/hooks/{token}", body, named))
+            status, _, answer = retry_while_unavailable(
+                lambda: self.nodes.request(self.any_node(), "POST", f"/hooks/{token}", body, named)
+            )
             return None if answer == b"service_unavailable" else (status, answer.decode())
+
         return wait_until(attempt, "the hook is available")
 
     def verify(self, *checks: tuple[str, Call]) -> list[str]:

@@ -11,8 +11,18 @@ import subprocess
 from collections.abc import Iterable
 from typing import Any
 
-from fixtures import (NEW_KEY_OPTIONS, ROOT, TIMEOUT_S, Cluster, ProgramTest, Refused, register, request_id,
-                      retry_while_unavailable, wait_until)
+from fixtures import (
+    NEW_KEY_OPTIONS,
+    ROOT,
+    TIMEOUT_S,
+    Cluster,
+    ProgramTest,
+    Refused,
+    register,
+    request_id,
+    retry_while_unavailable,
+    wait_until,
+)
 
 # The server inserts this invisible character into a hook's text wherever the text could be mistaken for Markdown.
 WORD_JOINER = "\u2060"
@@ -33,14 +43,33 @@ class IntegrationTest(ProgramTest):
         """Creates the self-signed certificate for the servers that receive pushes and calls."""
         super().setUp()
         self.receiver_ca, self.receiver_pem = self.folder / "receiver.crt", self.folder / "receiver.pem"
-        self.command("openssl", "req", "-x509", *NEW_KEY_OPTIONS, "-keyout", "receiver.key", "-out", self.receiver_ca,
-                     "-subj", "/CN=Test receiver", "-addext", "subjectAltName=IP:127.0.0.1")
+        self.command(
+            "openssl",
+            "req",
+            "-x509",
+            *NEW_KEY_OPTIONS,
+            "-keyout",
+            "receiver.key",
+            "-out",
+            self.receiver_ca,
+            "-subj",
+            "/CN=Test receiver",
+            "-addext",
+            "subjectAltName=IP:127.0.0.1",
+        )
         self.receiver_pem.write_text(self.receiver_ca.read_text() + (self.folder / "receiver.key").read_text())
 
     def sending_cluster(self, count: int, *flags: object, name: str = ".", tls: bool = True) -> Cluster:
         """Creates a cluster that may send requests to the test's servers, without starting it."""
         cluster = self.cluster(count, name, tls)
-        outgoing = ("--outgoing-allow", "127.0.0.1", "--outgoing-ca", self.receiver_ca, "--push-contact", "ops@example.org")
+        outgoing = (
+            "--outgoing-allow",
+            "127.0.0.1",
+            "--outgoing-ca",
+            self.receiver_ca,
+            "--push-contact",
+            "ops@example.org",
+        )
         cluster.flags = {node: [*cluster.flags.get(node, []), *outgoing, *flags] for node in cluster.ids}
         return cluster
 
@@ -58,12 +87,18 @@ class IntegrationTest(ProgramTest):
 
         def is_supported_at(node: int) -> bool:
             try:
-                return bool(retry_while_unavailable(lambda: self.nodes.call(
-                    "IntegrationService/SetPushEnabled", admin, node, requestId=write_id, enabled=True)))
+                return bool(
+                    retry_while_unavailable(
+                        lambda: self.nodes.call(
+                            "IntegrationService/SetPushEnabled", admin, node, requestId=write_id, enabled=True
+                        )
+                    )
+                )
             except Refused as error:
                 if error.code != "failed_precondition":
                     raise
                 return False
+
         wait_until(lambda: all(map(is_supported_at, self.nodes.running)), "all nodes support the newest state format")
 
     def log_in_to_cli(self, name: str) -> None:
@@ -103,8 +138,13 @@ class IntegrationTest(ProgramTest):
         """Returns the messages that Ann sees, oldest first, without the word joiners in their text. `selection` holds
         the fields of ListMessages that choose the conversation.
         """
-        found = retry_while_unavailable(lambda: list(self.nodes.pages(
-            "MessageService/ListMessages", "messages", self.ann, self.any_node(), pageSize=500, **selection)))
+        found = retry_while_unavailable(
+            lambda: list(
+                self.nodes.pages(
+                    "MessageService/ListMessages", "messages", self.ann, self.any_node(), pageSize=500, **selection
+                )
+            )
+        )
         return [message | {"body": message["body"].replace(WORD_JOINER, "")} for message in found]
 
     def bodies(self, room: str) -> list[str]:
@@ -128,13 +168,22 @@ class IntegrationTest(ProgramTest):
 
     def run_client(self, *arguments: object, stdin: str = "") -> str:
         """Runs a third-party program and returns its output. It runs in web/, where Node finds the npm packages."""
-        done = subprocess.run([str(word) for word in arguments], cwd=ROOT / "web", env=self.client_environment(), input=stdin,
-                              capture_output=True, text=True, timeout=TIMEOUT_S)
+        done = subprocess.run(
+            [str(word) for word in arguments],
+            cwd=ROOT / "web",
+            env=self.client_environment(),
+            input=stdin,
+            capture_output=True,
+            text=True,
+            timeout=TIMEOUT_S,
+        )
         self.assertEqual(done.returncode, 0, f"{arguments}\n{done.stdout}{done.stderr}")
         return done.stdout
 
     def data_folders_contain(self, needle: bytes) -> bool:
-        for file in (file for node in self.nodes.ids for file in self.nodes.data_folder(node).rglob("*") if file.is_file()):
+        for file in (
+            file for node in self.nodes.ids for file in self.nodes.data_folder(node).rglob("*") if file.is_file()
+        ):
             with contextlib.suppress(FileNotFoundError):  # A running node may delete the file meanwhile.
                 if needle in file.read_bytes():
                     return True
@@ -143,10 +192,13 @@ class IntegrationTest(ProgramTest):
     def assert_not_shown(self, secrets: Iterable[str]) -> None:
         """Checks that no secret appears in the nodes' logs and metrics, or in what the doctor and the audit log say."""
         data = self.nodes.data_folder(self.any_node())
-        shown = [*(self.nodes.log_file(node).read_text() for node in self.nodes.ids),
-                 *(self.nodes.request(node, "GET", "/metrics")[2].decode() for node in self.nodes.running),
-                 self.cli("cluster", "doctor", "--data", data, code=None),
-                 self.cli("admin", "audit", "--data", data), self.cli("admin", "push", "--failures", "--data", data)]
+        shown = [
+            *(self.nodes.log_file(node).read_text() for node in self.nodes.ids),
+            *(self.nodes.request(node, "GET", "/metrics")[2].decode() for node in self.nodes.running),
+            self.cli("cluster", "doctor", "--data", data, code=None),
+            self.cli("admin", "audit", "--data", data),
+            self.cli("admin", "push", "--failures", "--data", data),
+        ]
         for secret in secrets:
             for text in shown:
                 self.assertNotIn(secret, text)
@@ -155,4 +207,6 @@ class IntegrationTest(ProgramTest):
         """Like assert_not_shown(), but also searches the data folders for the secrets, as text and as bytes."""
         self.assert_not_shown(secrets)
         for secret in secrets:
-            self.assertFalse(self.data_folders_contain(secret.encode()) or self.data_folders_contain(random_bytes_of(secret)), secret)
+            self.assertFalse(
+                self.data_folders_contain(secret.encode()) or self.data_folders_contain(random_bytes_of(secret)), secret
+            )

@@ -20,8 +20,14 @@ TYPE_PASSWORD = f'parley() {{ echo {PASSWORD} | command parley --password-stdin 
 LAPTOP, PROXY, ACME = 50, 60, 70
 
 LETS_ENCRYPT = "acme-v02.api.letsencrypt.org"
-PEBBLE_SETTINGS = {"listenAddress": "127.0.0.1:14000", "managementListenAddress": "127.0.0.1:15000", "certificate": "/root/acme.crt",
-                   "privateKey": "/root/acme.key", "tlsPort": 443, "httpPort": 80}
+PEBBLE_SETTINGS = {
+    "listenAddress": "127.0.0.1:14000",
+    "managementListenAddress": "127.0.0.1:15000",
+    "certificate": "/root/acme.crt",
+    "privateKey": "/root/acme.key",
+    "tlsPort": 443,
+    "httpPort": 80,
+}
 # An nginx configuration that lets Pebble, the test ACME server, stand in for Let's Encrypt. The two servers publish the
 # ACME directory (the list of an ACME server's URLs) under different paths. Only that path must be translated, because
 # Pebble builds all further URLs from the Host header.
@@ -72,24 +78,45 @@ class ManualTest(ProgramTest):
 
     def point_name_at(self, machine: Machine, *addresses: str) -> None:
         """Makes chat.example.org resolve to these addresses on the machine."""
-        (machine.root / "etc/hosts").write_text(f"127.0.0.1 localhost\n192.0.2.{ACME} {LETS_ENCRYPT}\n"
-                                                + "".join(f"{each} chat.example.org\n" for each in addresses))
+        (machine.root / "etc/hosts").write_text(
+            f"127.0.0.1 localhost\n192.0.2.{ACME} {LETS_ENCRYPT}\n"
+            + "".join(f"{each} chat.example.org\n" for each in addresses)
+        )
 
     def start_acme_server(self) -> None:
         """Starts pebble under Let's Encrypt's name, so that the manual's commands need no extra flags.
 
         The machines that boot afterwards trust that server. None of them has a route to the real Let's Encrypt.
         """
-        self.command("openssl", "req", "-x509", *NEW_KEY_OPTIONS, "-keyout", "acme.key", "-out", "acme.crt", "-subj", "/CN=Test ACME server",
-                     "-addext", f"subjectAltName=DNS:{LETS_ENCRYPT}")
+        self.command(
+            "openssl",
+            "req",
+            "-x509",
+            *NEW_KEY_OPTIONS,
+            "-keyout",
+            "acme.key",
+            "-out",
+            "acme.crt",
+            "-subj",
+            "/CN=Test ACME server",
+            "-addext",
+            f"subjectAltName=DNS:{LETS_ENCRYPT}",
+        )
         self.acme = self.boot(ACME)
-        for file in (self.folder / "acme.key", self.folder / "acme.crt", shutil.which("pebble") or ROOT / "build/unpacked/usr/bin/pebble"):
+        for file in (
+            self.folder / "acme.key",
+            self.folder / "acme.crt",
+            shutil.which("pebble") or ROOT / "build/unpacked/usr/bin/pebble",
+        ):
             shutil.copy(file, self.acme.root / "root")
         (self.acme.root / "root/pebble.json").write_text(json.dumps({"pebble": PEBBLE_SETTINGS}))
-        self.acme.sh("""apt-get install -y nginx curl
+        self.acme.sh(
+            """apt-get install -y nginx curl
                         echo "$PROXY" >/etc/nginx/conf.d/pebble.conf
                         systemctl restart nginx
-                        systemd-run --unit=pebble --setenv=PEBBLE_VA_NOSLEEP=1 /root/pebble -config /root/pebble.json""", PROXY=PEBBLE_PROXY)
+                        systemd-run --unit=pebble --setenv=PEBBLE_VA_NOSLEEP=1 /root/pebble -config /root/pebble.json""",
+            PROXY=PEBBLE_PROXY,
+        )
         (self.folder / "pebble-root.crt").write_text(self.acme.retry("curl -fsk https://127.0.0.1:15000/roots/0"))
 
     def open_in_chromium(self, machine: Machine, url: str, address: str, trusts_pebble: bool = True) -> str:
@@ -101,12 +128,41 @@ class ManualTest(ProgramTest):
             (home / ".pki/nssdb").mkdir(parents=True)
             self.command("certutil", "-d", f"sql:{home}/.pki/nssdb", "-N", "--empty-password")
             if trusts_pebble:
-                self.command("certutil", "-d", f"sql:{home}/.pki/nssdb", "-A", "-t", "C,,", "-n", "pebble", "-i", "pebble-root.crt")
+                self.command(
+                    "certutil",
+                    "-d",
+                    f"sql:{home}/.pki/nssdb",
+                    "-A",
+                    "-t",
+                    "C,,",
+                    "-n",
+                    "pebble",
+                    "-i",
+                    "pebble-root.crt",
+                )
         return subprocess.run(
-            ["ip", "netns", "exec", machine.name, "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking",
-             "--no-proxy-server", f"--host-resolver-rules=MAP chat.example.org {address}", "--virtual-time-budget=10000", "--dump-dom", url],
-            env={"PATH": os.environ["PATH"], "HOME": str(home)}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-            timeout=TIMEOUT_S).stdout
+            [
+                "ip",
+                "netns",
+                "exec",
+                machine.name,
+                "chromium",
+                "--headless",
+                "--no-sandbox",
+                "--disable-gpu",
+                "--disable-background-networking",
+                "--no-proxy-server",
+                f"--host-resolver-rules=MAP chat.example.org {address}",
+                "--virtual-time-budget=10000",
+                "--dump-dom",
+                url,
+            ],
+            env={"PATH": os.environ["PATH"], "HOME": str(home)},
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            timeout=TIMEOUT_S,
+        ).stdout
 
     def expect_all_vote(self) -> None:
         self.nodes[1].retry(f"{DOCTOR} && {DOCTOR} | grep 'working voters: {len(self.nodes)} of {len(self.nodes)}'")

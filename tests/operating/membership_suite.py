@@ -25,8 +25,13 @@ class Machines(Cluster):
         self.joins = set(self.ids) - {1}
 
     def launch(self, node: int, *flags: str) -> None:
-        settings = {"id": node, "data": str(self.data_folder(node)), "client": f"127.0.0.1:{self.client[node]}",
-                    "peer": f"127.0.0.1:{self.peer[node]}", "http": f"127.0.0.1:{self.http[node]}"}
+        settings = {
+            "id": node,
+            "data": str(self.data_folder(node)),
+            "client": f"127.0.0.1:{self.client[node]}",
+            "peer": f"127.0.0.1:{self.peer[node]}",
+            "http": f"127.0.0.1:{self.http[node]}",
+        }
         if node in self.joins:
             settings["join"] = f"127.0.0.1:{self.peer[1]}"
         if self.tls:
@@ -46,6 +51,7 @@ class Machines(Cluster):
 @contextmanager
 def serve_metrics_of_old_release(port: int) -> Iterator[None]:
     """Imitates a healthy node of release 0.1.2, which does not have the metric parley_cluster_info."""
+
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             body = b'parley_build_info{version="0.1.2"} 1\nparley_term 1\nparley_writable 1\n'
@@ -89,8 +95,14 @@ class Membership(ProgramTest):
             machines.launch(node)
         machines.wait_until_ready(*machines.ids)
         if len(machines.ids) > 2:
-            wait_until(lambda: all([each["suffrage"] for each in self.status(machines, node)["nodes"]]
-                                   == ["SUFFRAGE_VOTER"] * len(machines.ids) for node in machines.ids), "all nodes vote")
+            wait_until(
+                lambda: all(
+                    [each["suffrage"] for each in self.status(machines, node)["nodes"]]
+                    == ["SUFFRAGE_VOTER"] * len(machines.ids)
+                    for node in machines.ids
+                ),
+                "all nodes vote",
+            )
 
     def status(self, machines: Machines, node: int) -> dict:
         return json.loads(self.parley("--json", "cluster", "status", "--data", machines.data_folder(node)))
@@ -127,8 +139,10 @@ class Membership(ProgramTest):
         self.add_others(machines)
         self.assertEqual(self.status(machines, 2)["clusterId"], self.status(machines, 1)["clusterId"])
         self.assert_no_warning(machines)
-        self.assertIn("only node 1 can vote, and the chat needs every working voter; node 2 will vote when a third node joins",
-                      self.parley("cluster", "status", "--data", machines.data_folder(1)))
+        self.assertIn(
+            "only node 1 can vote, and the chat needs every working voter; node 2 will vote when a third node joins",
+            self.parley("cluster", "status", "--data", machines.data_folder(1)),
+        )
 
     def test_enrolled_machine_that_waits_for_its_cluster_gets_no_advice_about_lost_data(self) -> None:
         machines = self.machines(2, "tls")
@@ -146,8 +160,11 @@ class Membership(ProgramTest):
         cluster.start()
         data = ["--data", cluster.data_folder(1)]
         for leader in (5, 4, 3, 2):
-            wait_until(lambda leader=leader: f"node {leader} is now the leader" in self.parley(
-                "cluster", "transfer", leader, *data, code=None), f"node {leader} leads")
+            wait_until(
+                lambda leader=leader: f"node {leader} is now the leader"
+                in self.parley("cluster", "transfer", leader, *data, code=None),
+                f"node {leader} leads",
+            )
             self.assertIn(f"removed node {leader}; {leader - 1} voter", self.remove_node(leader, "--keep-ca"))
             self.assertEqual(cluster.running.pop(leader).wait(TIMEOUT_S), 0)
 
@@ -158,10 +175,14 @@ class Membership(ProgramTest):
         cluster.kill_node(3)
         wait_until(lambda: cluster.metric(1, "parley_leader_id") == 0, "node 1 has no leader")
         with ThreadPoolExecutor() as pool:
-            waiting = [pool.submit(self.parley, "--timeout", 100, *command.split(), "--data", "n1")
-                       for command in ("cluster remove 3 --force --keep-ca", "cluster rotate-ca --wait", "admin login-policy")]
+            waiting = [
+                pool.submit(self.parley, "--timeout", 100, *command.split(), "--data", "n1")
+                for command in ("cluster remove 3 --force --keep-ca", "cluster rotate-ca --wait", "admin login-policy")
+            ]
             # By the time this command gives up, the three above have received NO_LEADER and are retrying.
-            self.assertIn("cannot reach a leader", self.parley("--timeout", 12, "cluster", "transfer", "--data", "n1", code=3))
+            self.assertIn(
+                "cannot reach a leader", self.parley("--timeout", 12, "cluster", "transfer", "--data", "n1", code=3)
+            )
             self.assertFalse(any(command.done() for command in waiting))
             cluster.start_node(2)
             for command in waiting:
@@ -170,8 +191,14 @@ class Membership(ProgramTest):
     def assert_no_warning(self, machines: Machines) -> None:
         for node in machines.ids:
             # Ignore warnings about a stalled disk, which a busy test machine can cause.
-            self.assertEqual([line for line in machines.log_file(node).read_text().splitlines()
-                              if ("warning" in line or "was refused" in line) and "disk is stalled" not in line], [])
+            self.assertEqual(
+                [
+                    line
+                    for line in machines.log_file(node).read_text().splitlines()
+                    if ("warning" in line or "was refused" in line) and "disk is stalled" not in line
+                ],
+                [],
+            )
 
     def test_single_server_with_missing_data_starts_over_only_with_a_flag(self) -> None:
         machines = self.machines(1, "config")
@@ -305,8 +332,10 @@ class Membership(ProgramTest):
         machines.wait_for_log(1, "--recover-alone")
         machines.wait_for_log(2, "check the data disk of node 1")
         machines.wait_for_log(2, "ready:")
-        self.assertIn("at least half of the voters are running without this cluster's data",
-                      self.parley("cluster", "doctor", "--data", machines.data_folder(2), code=1))
+        self.assertIn(
+            "at least half of the voters are running without this cluster's data",
+            self.parley("cluster", "doctor", "--data", machines.data_folder(2), code=1),
+        )
 
     def test_members_whose_metrics_lack_a_cluster_id_still_count_as_running(self) -> None:
         machines = self.machines(3, "config")
@@ -318,7 +347,9 @@ class Membership(ProgramTest):
         self.assert_exits_with_error(machines, "enough nodes respond to form a majority", "--recover-alone")
         machines.launch(1)
         machines.wait_for_log(1, "ready:")
-        self.assertIn("other nodes accept writes", self.parley("cluster", "doctor", "--data", machines.data_folder(1), code=1))
+        self.assertIn(
+            "other nodes accept writes", self.parley("cluster", "doctor", "--data", machines.data_folder(1), code=1)
+        )
 
     def test_reset_starts_a_new_cluster_only_once_every_member_is_empty(self) -> None:
         machines = self.machines(2, "config")
@@ -345,15 +376,24 @@ class Membership(ProgramTest):
         def third_leads() -> bool:
             self.parley("cluster", "transfer", 3, "--data", machines.data_folder(1), code=None)
             return self.status(machines, 1)["leaderId"] == 3
+
         wait_until(third_leads, "node 3 leads")
         machines.launch(2)
         machines.wait_until_ready(2)
 
         def seconds_since_contact() -> float:
-            return next(each for each in self.status(machines, 1)["nodes"] if each["id"] == 2).get("lastContactMs", 1e9) / 1_000
+            return (
+                next(each for each in self.status(machines, 1)["nodes"] if each["id"] == 2).get("lastContactMs", 1e9)
+                / 1_000
+            )
+
         for _ in range(2):  # Wait for two contacts, because the first may be part of opening the connection.
             since = time.monotonic()
-            wait_until(lambda: time.monotonic() - since > seconds_since_contact(), "one follower receives a message from the other", 20)
+            wait_until(
+                lambda: time.monotonic() - since > seconds_since_contact(),
+                "one follower receives a message from the other",
+                20,
+            )
 
 
 if __name__ == "__main__":

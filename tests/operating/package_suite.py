@@ -17,15 +17,29 @@ ZSH_STUBS = '_describe() { print -l -- ${offers%%:*} | grep -e "^$PREFIX" }; _fi
 class Package(ProgramTest):
     def test_package_has_its_files_and_its_node_notifies_systemd(self) -> None:
         package = self.build_package()
-        self.assertRegex(self.command("dpkg-deb", "--field", package, "Depends"), "adduser, ca-certificates, tzdata.*libssl3")
+        self.assertRegex(
+            self.command("dpkg-deb", "--field", package, "Depends"), "adduser, ca-certificates, tzdata.*libssl3"
+        )
         self.command("dpkg-deb", "--raw-extract", package, "root")
         version = self.command("root/usr/bin/parleyd", "--version").split()[1]
         self.assertEqual(self.command("dpkg-deb", "--field", package, "Version").strip(), version)
-        (self.folder / "changelog").write_bytes(gzip.decompress((self.folder / "root/usr/share/doc/parley/changelog.gz").read_bytes()))
-        self.assertEqual(self.command("dpkg-parsechangelog", "--file", "changelog", "--show-field", "Version").strip(), version)
-        for file in ("DEBIAN/conffiles", "DEBIAN/postinst", "etc/parley/parleyd.toml", "lib/systemd/system/parleyd.service",
-                     "usr/share/man/man8/parleyd.8.gz", "usr/share/parley/alerts.yml", "usr/share/doc/parley/copyright",
-                     "usr/share/doc/parley/examples/python/bot.py", "usr/share/doc/parley/examples/typescript/bot.ts"):
+        (self.folder / "changelog").write_bytes(
+            gzip.decompress((self.folder / "root/usr/share/doc/parley/changelog.gz").read_bytes())
+        )
+        self.assertEqual(
+            self.command("dpkg-parsechangelog", "--file", "changelog", "--show-field", "Version").strip(), version
+        )
+        for file in (
+            "DEBIAN/conffiles",
+            "DEBIAN/postinst",
+            "etc/parley/parleyd.toml",
+            "lib/systemd/system/parleyd.service",
+            "usr/share/man/man8/parleyd.8.gz",
+            "usr/share/parley/alerts.yml",
+            "usr/share/doc/parley/copyright",
+            "usr/share/doc/parley/examples/python/bot.py",
+            "usr/share/doc/parley/examples/typescript/bot.ts",
+        ):
             self.assertTrue((self.folder / "root" / file).is_file(), file)
         for page in (ROOT / "docs").rglob("*.md"):
             self.assertTrue((self.folder / "root/usr/share/doc/parley" / page.relative_to(ROOT)).is_file(), page)
@@ -36,7 +50,9 @@ class Package(ProgramTest):
         cluster.build = self.folder / "root/usr/bin"
         cluster.log_file(1).touch()
         log = cluster.log_file(1).stat()
-        with mock.patch.dict(os.environ, NOTIFY_SOCKET=notify_socket.getsockname(), JOURNAL_STREAM=f"{log.st_dev}:{log.st_ino}"):
+        with mock.patch.dict(
+            os.environ, NOTIFY_SOCKET=notify_socket.getsockname(), JOURNAL_STREAM=f"{log.st_dev}:{log.st_ino}"
+        ):
             cluster.launch(1)
         self.assertIn(b"READY=1", notify_socket.recv(4_096))
         self.assertIn(b"<title>Parley", cluster.request(1, "GET", "/")[2])
@@ -54,39 +70,66 @@ class Package(ProgramTest):
         packaged = (ROOT / "packaging/parleyd.toml").read_text()
         known = check("zzzzzzzzzz = 1", 2).split("valid keys are ")[1].splitlines()[0].split(", ")
         self.assertCountEqual(re.findall(r"^#?([a-z0-9-]+) = ", packaged, re.MULTILINE), known)
-        defaults = [re.sub(r"^#(?=\w)", "", part, flags=re.MULTILINE) for part in packaged.split("\n\n") if "Default:" not in part]
+        defaults = [
+            re.sub(r"^#(?=\w)", "", part, flags=re.MULTILINE)
+            for part in packaged.split("\n\n")
+            if "Default:" not in part
+        ]
         self.assertEqual(check("\n".join(defaults)), check(packaged))
         self.assertIn("parley cluster init-tls", check(packaged + 'tls = "none"', 1))
 
     def test_check_config_warns_of_http_address_when_tls_is_on(self) -> None:
         self.parley("cluster", "init-tls", "tls")
         for scheme in ("http", "https"):
-            output = self.command("bash", "-c", '"$0" "$@" 2>&1', BUILD / "parleyd", "check-config", "--tls", "tls", "--advertise-http", f"{scheme}://localhost")
+            output = self.command(
+                "bash",
+                "-c",
+                '"$0" "$@" 2>&1',
+                BUILD / "parleyd",
+                "check-config",
+                "--tls",
+                "tls",
+                "--advertise-http",
+                f"{scheme}://localhost",
+            )
             self.assertEqual("links will begin with http://" in output, scheme == "http", output)
 
     def test_compose_file_gives_each_node_valid_settings(self) -> None:
         services = yaml.safe_load((ROOT / "packaging/compose.yaml").read_text())["services"]
         self.assertEqual(len(services), 5)
         for number, service in enumerate(services.values(), 1):
-            output = self.command(BUILD / "parleyd", "check-config", *service["entrypoint"][1:], *service["command"].split())
+            output = self.command(
+                BUILD / "parleyd", "check-config", *service["entrypoint"][1:], *service["command"].split()
+            )
             self.assertIn(f"good: node {number} ", output)
 
     def test_install_has_man_pages_and_completions(self) -> None:
         self.command("cmake", "--install", BUILD, "--prefix", self.folder)
-        for words, page in ((["parleyd"], "man8/parleyd.8"), (["parley"], "man1/parley.1"), (["parley", "bench", "watch"], "man1/parley.1")):
+        for words, page in (
+            (["parleyd"], "man8/parleyd.8"),
+            (["parley"], "man1/parley.1"),
+            (["parley", "bench", "watch"], "man1/parley.1"),
+        ):
             text = gzip.decompress((self.folder / f"share/man/{page}.gz").read_bytes()).decode().replace("\\-", "-")
             for flag in re.findall(r"^  (--\S+)", self.command(f"bin/{words[0]}", *words[1:], "--help"), re.MULTILINE):
                 self.assertIn("\\fB\\&" + flag, text)
-        for line, offered in {"parley clu": ["cluster"], "parley --profile bench cluster re": ["remove", "replace"],
-                              "parley cluster backup --veri": ["--verify"], "parley inbox --js": ["--json"],
-                              "parley admin hook inc": ["incoming"], "parley admin hook outgoing --ment": ["--mentions-only"],
-                              "parleyd --rest": ["--restore", "--restore-name"], "parleyd check": ["check-config"]}.items():
+        for line, offered in {
+            "parley clu": ["cluster"],
+            "parley --profile bench cluster re": ["remove", "replace"],
+            "parley cluster backup --veri": ["--verify"],
+            "parley inbox --js": ["--json"],
+            "parley admin hook inc": ["incoming"],
+            "parley admin hook outgoing --ment": ["--mentions-only"],
+            "parleyd --rest": ["--restore", "--restore-name"],
+            "parleyd check": ["check-config"],
+        }.items():
             program, *_, last = words = line.split()
             scripts = {
                 "bash": f"source share/bash-completion/completions/{program}; COMP_WORDS=({line}) COMP_CWORD={len(words) - 1}; "
-                        f"_{program} {program} {last}; printf '%s\\n' ${{COMPREPLY[@]}}",
+                f"_{program} {program} {last}; printf '%s\\n' ${{COMPREPLY[@]}}",
                 "zsh": f"{ZSH_STUBS} words=({line}) CURRENT={len(words)} PREFIX={last}; f share/zsh/vendor-completions/_{program}",
-                "fish": f"source share/fish/vendor_completions.d/{program}.fish; complete -C '{line}' | cut -f1"}
+                "fish": f"source share/fish/vendor_completions.d/{program}.fish; complete -C '{line}' | cut -f1",
+            }
             for shell, script in scripts.items():
                 self.assertEqual(self.command(shell, "-c", script).split(), offered, f"{shell}: {line}")
 

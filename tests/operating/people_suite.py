@@ -22,6 +22,7 @@ class Accounts(CliTest):
             with contextlib.closing(LoginClient(self.nodes, node, address, **headers)) as client:
                 response = client.log_in(name, password)
             return response.get("code") not in ("unavailable", "deadline_exceeded") and response
+
         return wait_until(attempt, "an answer")
 
     def test_invitation_password_reset_and_disabling_an_account(self) -> None:
@@ -34,7 +35,9 @@ class Accounts(CliTest):
         self.assertRegex(invitation, r"^http://127.0.0.1:\d+/#/invite/[0-9a-f]{32}\n$")
         self.nodes.kill_node(1)
         for write_id in [request_id()] * 2:
-            self.run_as("bob", "register", "bob", "--invitation", f"<{invitation.strip()}>\r\n", "--request-id", write_id)
+            self.run_as(
+                "bob", "register", "bob", "--invitation", f"<{invitation.strip()}>\r\n", "--request-id", write_id
+            )
         self.assertIn("used up", self.run_as("cy", "register", "cy", "--invitation", invitation, code=1))
         for words in ("audit", "links", "people", "invite", "sessions ann", "reset ann"):
             self.assertIn("Only an admin", self.run_as("bob", "admin", *words.split(), code=1))
@@ -58,9 +61,13 @@ class Accounts(CliTest):
         self.assertRegex(self.run_as("ann", "admin", "people"), r"ann +admin .*\nbob +disabled")
         self.run_as("ann", "admin", "revoke", self.json_rows("ann", "admin", "invite", "--uses", 5)[0]["link"]["id"])
         self.assertEqual(self.run_as("ann", "admin", "links"), "")
-        self.assertEqual([(each["actor"], each["action"], each["subject"], each["address"])
-                          for each in self.json_rows("ann", "admin", "audit", "--admins", "--limit", 4)[2:]],
-                         [("ann", "ACTION_DISABLED", "bob", "127.0.0.1"), ("", "ACTION_CREATED_RESET_LINK", "ann", "")])
+        self.assertEqual(
+            [
+                (each["actor"], each["action"], each["subject"], each["address"])
+                for each in self.json_rows("ann", "admin", "audit", "--admins", "--limit", 4)[2:]
+            ],
+            [("ann", "ACTION_DISABLED", "bob", "127.0.0.1"), ("", "ACTION_CREATED_RESET_LINK", "ann", "")],
+        )
         self.nodes.start_node(1)
         self.parley_despite_elections("--timeout", 60, "cluster", "verify", "--data", "n1")
         self.nodes.stop()
@@ -81,10 +88,18 @@ class Accounts(CliTest):
     def test_sessions_show_device_and_trust_forwarded_address_only_from_proxies(self) -> None:
         self.run_as("ann", "register", "ann")
         self.log_in("127.0.1.16", PASSWORD, X_Forwarded_For="192.0.2.1", User_Agent="curl\xff<b>/8")
-        self.log_in("127.0.1.15", PASSWORD, X_Forwarded_For="192.0.2.1, [2001:DB8::7]:443, 127.0.1.2", User_Agent=FIREFOX)
+        self.log_in(
+            "127.0.1.15", PASSWORD, X_Forwarded_For="192.0.2.1, [2001:DB8::7]:443, 127.0.1.2", User_Agent=FIREFOX
+        )
         sessions = self.json_rows("ann", "sessions")
-        self.assertEqual([(each["address"], each["device"], each["current"]) for each in sessions],
-                         [("2001:db8::7", "Firefox on Android", False), ("127.0.1.16", "curl", False), ("127.0.0.1", "parley on Linux", True)])
+        self.assertEqual(
+            [(each["address"], each["device"], each["current"]) for each in sessions],
+            [
+                ("2001:db8::7", "Firefox on Android", False),
+                ("127.0.1.16", "curl", False),
+                ("127.0.0.1", "parley on Linux", True),
+            ],
+        )
         self.run_as("ann", "sessions", "--end", sessions[0]["id"])
         self.assertEqual(self.json_rows("ann", "sessions"), sessions[1:])
         self.run_as("ann", "sessions", "--end", "all")
@@ -95,12 +110,20 @@ class Accounts(CliTest):
         wrong = self.log_in("127.0.0.2", "not the one")
         self.assertEqual(self.log_in("127.0.0.2", "not the one", "nobody"), wrong)
         with ThreadPoolExecutor(15) as pool:  # All these addresses are in one /64 network.
-            responses = list(pool.map(lambda number: self.log_in("127.0.1.1", "not the one", node=1 + number % 3,
-                                                                 X_Forwarded_For=f"2001:db8::{number}"), range(15)))
+            responses = list(
+                pool.map(
+                    lambda number: self.log_in(
+                        "127.0.1.1", "not the one", node=1 + number % 3, X_Forwarded_For=f"2001:db8::{number}"
+                    ),
+                    range(15),
+                )
+            )
         self.assertIn(responses.count(wrong), range(1, 11))
         self.nodes.stop()
         self.nodes.start()
-        self.assertIn("Too many wrong passwords", self.log_in("127.0.1.1", PASSWORD, X_Forwarded_For="2001:db8::99")["message"])
+        self.assertIn(
+            "Too many wrong passwords", self.log_in("127.0.1.1", PASSWORD, X_Forwarded_For="2001:db8::99")["message"]
+        )
         self.assertIn("token", self.log_in("127.0.0.3", PASSWORD))
 
 

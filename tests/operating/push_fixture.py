@@ -35,7 +35,9 @@ class PushService:
     """A connection to the push service. It is thread-safe, and sends one request at a time."""
 
     def __init__(self, origin: str, tls: ssl.SSLContext) -> None:
-        self.connection = http.client.HTTPSConnection(urllib.parse.urlsplit(origin).netloc, timeout=TIMEOUT_S, context=tls)
+        self.connection = http.client.HTTPSConnection(
+            urllib.parse.urlsplit(origin).netloc, timeout=TIMEOUT_S, context=tls
+        )
         self.lock = threading.Lock()
 
     def request(self, path: str, body: object = None) -> Any:
@@ -90,14 +92,22 @@ class Device:
 
     def wait_for(self, *messages: int) -> None:
         """Waits until the service has accepted a push for each of the messages."""
-        wait_until(lambda: set(messages) <= set(map(message_id_of, self.accepted())), f"pushes for the messages {messages}")
+        wait_until(
+            lambda: set(messages) <= set(map(message_id_of, self.accepted())), f"pushes for the messages {messages}"
+        )
 
 
 class PushTest(IntegrationTest):
     def setUp(self) -> None:
         super().setUp()
-        process = self.enterContext(subprocess.Popen(["node", ROOT / "tests/web_push/push_service.mjs", self.receiver_pem],
-                                                     stdout=subprocess.PIPE, text=True, env={"PATH": os.environ["PATH"]}))
+        process = self.enterContext(
+            subprocess.Popen(
+                ["node", ROOT / "tests/web_push/push_service.mjs", self.receiver_pem],
+                stdout=subprocess.PIPE,
+                text=True,
+                env={"PATH": os.environ["PATH"]},
+            )
+        )
         self.addCleanup(process.kill)
         assert process.stdout
         first_line = process.stdout.readline()
@@ -115,6 +125,14 @@ class PushTest(IntegrationTest):
         """Subscribes a new device for the session, in the steps that the web app takes."""
         key = self.call("PushService/GetPushKey", token)["serverKey"]
         browser = self.service.request("/subscriptions", {"applicationServerKey": key} | service_options)
-        self.write("PushService/SubscribePush", token, endpoint=browser["endpoint"], serverKey=key, appUrl=APP_URL,
-                   timeZone="UTC", hideText=hide_text, **browser["keys"])
+        self.write(
+            "PushService/SubscribePush",
+            token,
+            endpoint=browser["endpoint"],
+            serverKey=key,
+            appUrl=APP_URL,
+            timeZone="UTC",
+            hideText=hide_text,
+            **browser["keys"],
+        )
         return Device(self.service, token, browser["endpoint"], browser["keys"]["auth"])

@@ -37,7 +37,9 @@ class BobsDevices(PushTest):
         return self.send(self.ann, "@bob look", roomId=self.create_room(name, self.bob))
 
     def wait_for_skipped_push(self) -> None:
-        wait_until(lambda: self.nodes.metric(1, 'parley_deliveries_total{kind="push",result="skipped"}'), "a push is skipped")
+        wait_until(
+            lambda: self.nodes.metric(1, 'parley_deliveries_total{kind="push",result="skipped"}'), "a push is skipped"
+        )
 
 
 class Rules(BobsDevices):
@@ -48,31 +50,58 @@ class Rules(BobsDevices):
     def test_pushes_follow_levels_and_threads_and_combine_a_burst(self) -> None:
         ops, news, noise, design = (self.create_room(name, self.bob) for name in ("ops", "news", "noise", "design"))
         for room, level in ((news, "ALL"), (noise, "NOTHING")):
-            self.write("ActivityService/SetConversationPreference", self.bob, conversationId=room, level=f"NOTIFICATION_LEVEL_{level}")
+            self.write(
+                "ActivityService/SetConversationPreference",
+                self.bob,
+                conversationId=room,
+                level=f"NOTIFICATION_LEVEL_{level}",
+            )
         thread = self.send(self.ann, "a new logo", roomId=design)
         self.write("ActivityService/FollowThread", self.bob, threadId=thread)
         self.send(self.ann, "for nobody in particular", roomId=ops)
         self.send(self.ann, "@bob is not listening", roomId=noise)
-        self.phone.wait_for(self.send(self.ann, "@bob the disk is **full**", roomId=ops), self.send(self.ann, "lunch ✅", roomId=news),
-                            self.send(self.ann, "in blue", roomId=design, threadId=thread), first := self.send_to_bob("one"))
-        self.assertCountEqual(self.phone.shown(), [("ann in #ops", "@bob the disk is full"), ("ann in #news", "lunch ✅"),
-                                                   ("ann in a thread in #design", "in blue"), ("ann", "one")])
-        push, = (push for push in self.phone.accepted() if message_id_of(push) == first)
+        self.phone.wait_for(
+            self.send(self.ann, "@bob the disk is **full**", roomId=ops),
+            self.send(self.ann, "lunch ✅", roomId=news),
+            self.send(self.ann, "in blue", roomId=design, threadId=thread),
+            first := self.send_to_bob("one"),
+        )
+        self.assertCountEqual(
+            self.phone.shown(),
+            [
+                ("ann in #ops", "@bob the disk is full"),
+                ("ann in #news", "lunch ✅"),
+                ("ann in a thread in #design", "in blue"),
+                ("ann", "one"),
+            ],
+        )
+        (push,) = (push for push in self.phone.accepted() if message_id_of(push) == first)
         self.assertEqual(notification_of(push)["navigate"], f"{APP_URL}#/message/{first}")
         self.assertEqual((push["urgency"], push["claims"]["sub"]), ("high", "mailto:ops@example.org"))
         self.assertGreater(push["ttl"], 23 * 3_600)
 
-        burst = self.call("MessageService/SendMessages", self.ann, messages=[{"recipient": "bob", "body": "more"}] * 3)["results"]
+        burst = self.call("MessageService/SendMessages", self.ann, messages=[{"recipient": "bob", "body": "more"}] * 3)[
+            "results"
+        ]
         self.phone.wait_for(max(int(result["position"]) for result in burst))
         self.assertEqual(self.phone.shown()[4:], [("ann", "3 new messages. more")])
 
     def open_watch(self, token: str) -> None:
         """Opens a watch and never reads it, as a forgotten browser tab does."""
-        connection = self.enterContext(contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.nodes.http[1], TIMEOUT_S)))
-        connection.request("POST", "/parley.v1.MessageService/Watch", b"\0\0\0\0\2{}",
-                           {"Content-Type": "application/connect+json", "Authorization": f"Bearer {token}"})
+        connection = self.enterContext(
+            contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.nodes.http[1], TIMEOUT_S))
+        )
+        connection.request(
+            "POST",
+            "/parley.v1.MessageService/Watch",
+            b"\0\0\0\0\2{}",
+            {"Content-Type": "application/connect+json", "Authorization": f"Bearer {token}"},
+        )
         self.enterContext(connection.getresponse())
-        wait_until(lambda: self.call("AccountService/FindPeople", self.ann, query="bob")["profiles"][0]["online"], "Bob is online")
+        wait_until(
+            lambda: self.call("AccountService/FindPeople", self.ann, query="bob")["profiles"][0]["online"],
+            "Bob is online",
+        )
 
     def test_reading_elsewhere_suppresses_a_push_but_an_open_tab_only_delays_it(self) -> None:
         self.open_watch(self.bob)
@@ -83,6 +112,7 @@ class Rules(BobsDevices):
             message = self.send_to_bob("read at the desk")
             self.write("MessageService/MarkRead", self.bob, messageIds=[message])
             return message if time.monotonic() - started < 4 else 0
+
         read = wait_until(send_and_read_quickly, "a message is read quickly")
         unread = self.mention_bob_in_new_room("ops")
         self.phone.wait_for(unread)
@@ -90,7 +120,11 @@ class Rules(BobsDevices):
 
     def test_quiet_hours_skip_a_push_instead_of_postponing_it(self) -> None:
         minute = int(time.time() // 60)
-        self.write("ActivityService/SetQuietHours", self.bob, quietHours={"startMinute": (minute - 60) % 1_440, "endMinute": (minute + 60) % 1_440})
+        self.write(
+            "ActivityService/SetQuietHours",
+            self.bob,
+            quietHours={"startMinute": (minute - 60) % 1_440, "endMinute": (minute + 60) % 1_440},
+        )
         self.send_to_bob("at night")
         self.wait_for_skipped_push()
         self.write("ActivityService/SetQuietHours", self.bob)
@@ -110,8 +144,11 @@ class Rules(BobsDevices):
 
     def test_cli_lists_and_tests_devices_and_turns_push_off(self) -> None:
         self.log_in_to_cli("bob")
-        device, = self.cli_rows("devices")
-        self.assertRegex(self.cli("devices"), rf"^ *{device['id']}  session {device['sessionId']} .* through https://127\.0\.0\.1:\d+$")
+        (device,) = self.cli_rows("devices")
+        self.assertRegex(
+            self.cli("devices"),
+            rf"^ *{device['id']}  session {device['sessionId']} .* through https://127\.0\.0\.1:\d+$",
+        )
         self.assertIn("accepted", self.cli("devices", "--test", device["id"]))
         self.assertEqual([notification_of(push)["tag"] for push in self.phone.accepted()], ["test"])
         self.phone.respond_with(403)
@@ -128,7 +165,10 @@ class Rules(BobsDevices):
 class Faults(BobsDevices):
     def test_every_status_of_a_push_service_is_handled(self) -> None:
         self.start_chat(1)
-        gone, rejected, busy = ({status: self.add_device() for status in statuses} for statuses in ((404, 410), (400, 401, 403), (429, 500, 503)))
+        gone, rejected, busy = (
+            {status: self.add_device() for status in statuses}
+            for statuses in ((404, 410), (400, 401, 403), (429, 500, 503))
+        )
         small, hanging = self.add_device(maxBytes=1_024), self.add_device(status=NO_RESPONSE)
         for status, device in (gone | rejected).items():
             device.fail_with(status)
@@ -147,12 +187,22 @@ class Faults(BobsDevices):
         self.assertEqual(wait_until(hanging.statuses, "a push to the hanging device")[0], NO_RESPONSE)
         self.write("PushService/UnsubscribePush", hanging.token)
         kept = [self.phone, small, *rejected.values(), *busy.values()]
-        wait_until(lambda: self.device_count() == len(kept), "the subscriptions with the statuses 404 and 410 are deleted")
+        wait_until(
+            lambda: self.device_count() == len(kept), "the subscriptions with the statuses 404 and 410 are deleted"
+        )
 
-        wait_until(lambda: set(rejected) <= {row["httpStatus"] for row in self.cli_rows("admin", "push", "--failures")}, "the failures are listed")
+        wait_until(
+            lambda: set(rejected) <= {row["httpStatus"] for row in self.cli_rows("admin", "push", "--failures")},
+            "the failures are listed",
+        )
         wait_until(lambda: self.doctor_warns_about("push"), "the doctor warns about the failures")
-        wait_until(lambda: self.nodes.metric(1, 'parley_delivery_failing_receivers{kind="push"}') >= len(rejected), "the metric counts them")
-        self.assert_not_shown(secret for device in (*kept, *gone.values(), hanging) for secret in (device.path, device.auth))
+        wait_until(
+            lambda: self.nodes.metric(1, 'parley_delivery_failing_receivers{kind="push"}') >= len(rejected),
+            "the metric counts them",
+        )
+        self.assert_not_shown(
+            secret for device in (*kept, *gone.values(), hanging) for secret in (device.path, device.auth)
+        )
         for device in rejected.values():
             device.recover()
         for device in rejected.values():
@@ -187,7 +237,9 @@ class Restores(BobsDevices, HookTest):
         self.push_key = self.call("PushService/GetPushKey", self.bob)["serverKey"]
         self.bot_token = self.cli("admin", "bot", "create", "deploy", "--room", "ops")
         _, self.hook_token = self.create_incoming_hook()
-        _, self.signing_secret = self.create_hook("outgoing", f"{self.receiver.origin}/calls", "--bot", "deploy", "--room", "ops")
+        _, self.signing_secret = self.create_hook(
+            "outgoing", f"{self.receiver.origin}/calls", "--bot", "deploy", "--room", "ops"
+        )
         self.assertEqual(self.post(self.hook_token, {"text": "build 7 passed"}, idempotency_key="build 7"), (200, "ok"))
         self.write("RoomService/JoinRoom", self.bob, roomId=self.ops)
         self.phone.fail_with(503)
@@ -209,9 +261,14 @@ class Restores(BobsDevices, HookTest):
         self.nodes.start()
         self.assertEqual(self.call("PushService/GetPushKey", self.bob)["serverKey"], self.push_key)
         for build in (7, 8):
-            self.assertEqual(self.post(self.hook_token, {"text": f"build {build} passed"}, idempotency_key=f"build {build}"), (200, "ok"))
+            self.assertEqual(
+                self.post(self.hook_token, {"text": f"build {build} passed"}, idempotency_key=f"build {build}"),
+                (200, "ok"),
+            )
         self.send(self.bot_token, "deployed", roomId=self.ops)
-        self.assertEqual(self.bodies(self.ops), ["build 7 passed", "@bob before the backup", "build 8 passed", "deployed"])
+        self.assertEqual(
+            self.bodies(self.ops), ["build 7 passed", "@bob before the backup", "build 8 passed", "deployed"]
+        )
         rehearsed = self.mention_bob_in_new_room("news")
         with self.assertRaises(Refused) as refusal:
             self.call("PushService/SendTestPush", self.bob)
@@ -220,7 +277,9 @@ class Restores(BobsDevices, HookTest):
         self.assertEqual((self.phone.accepted(), self.receiver.calls), ([], []))
         self.cli("cluster", "confirm-restore", "--data", "new/n1")
         self.phone.wait_for(undelivered, rehearsed)
-        self.assertEqual(self.verify((self.signing_secret, self.receiver.wait_for("/calls", undelivered))), ["message.created"])
+        self.assertEqual(
+            self.verify((self.signing_secret, self.receiver.wait_for("/calls", undelivered))), ["message.created"]
+        )
 
     def test_push_and_hooks_survive_a_restore_with_the_same_ca(self) -> None:
         self.start_chat(1)
@@ -234,8 +293,14 @@ class Restores(BobsDevices, HookTest):
         (self.folder / "key").write_text("correct horse battery staple\n")
         backups = ("--backup-to", self.folder / "backups", "--backup-key-file", self.folder / "key")
         self.start_chat(1, *backups)
-        wait_until(lambda: self.call("OperationsService/GetHealth", self.ann).get("backups", {}).get("lastGoodName"), "the first scheduled backup")
-        wait_until(lambda: self.data_folders_contain(b"integrations/for-restore"), "the leader stores a copy of the keys for restores")
+        wait_until(
+            lambda: self.call("OperationsService/GetHealth", self.ann).get("backups", {}).get("lastGoodName"),
+            "the first scheduled backup",
+        )
+        wait_until(
+            lambda: self.data_folders_contain(b"integrations/for-restore"),
+            "the leader stores a copy of the keys for restores",
+        )
         restored = self.sending_cluster(1, *backups, name="new")
         undelivered = self.back_up_with_failed_deliveries()
         self.nodes = restored

@@ -31,7 +31,9 @@ class User:
     token: str
     node: int
     position: int = 0  # The position of the last event that this user's watch received.
-    read_positions: dict[str, int] = dataclasses.field(default_factory=dict)  # The read position in each of the user's rooms.
+    read_positions: dict[str, int] = dataclasses.field(
+        default_factory=dict
+    )  # The read position in each of the user's rooms.
 
 
 def start_with_users(cluster: Cluster, count: int) -> list[User]:
@@ -49,30 +51,53 @@ def start_with_users(cluster: Cluster, count: int) -> list[User]:
     secrets = {FIRST_ID + number: os.urandom(32) for number in range(count)}
     for node in cluster.ids:
         with contextlib.closing(sqlite3.connect(cluster.folder / f"n{node}/state.db")) as db, db:
-            db.executemany("INSERT INTO account VALUES (?, ?, 1, 0, 1, 'x')", ((each, f"p{each - FIRST_ID}") for each in secrets))
-            db.executemany("INSERT INTO session VALUES (?, ?, ?, 0, 2592000000)",
-                           ((each, hashlib.sha256(secret).digest(), each) for each, secret in secrets.items()))
+            db.executemany(
+                "INSERT INTO account VALUES (?, ?, 1, 0, 1, 'x')", ((each, f"p{each - FIRST_ID}") for each in secrets)
+            )
+            db.executemany(
+                "INSERT INTO session VALUES (?, ?, ?, 0, 2592000000)",
+                ((each, hashlib.sha256(secret).digest(), each) for each, secret in secrets.items()),
+            )
             db.execute("UPDATE state SET hash_version = 0, hash_position = 0")
-            key = hashlib.blake2b(b"parley token key 1" + db.execute("SELECT seed FROM state").fetchone()[0], digest_size=32).digest()
+            key = hashlib.blake2b(
+                b"parley token key 1" + db.execute("SELECT seed FROM state").fetchone()[0], digest_size=32
+            ).digest()
     cluster.start()
 
     def token(secret: bytes) -> str:
-        return base64.urlsafe_b64encode(secret + hashlib.blake2b(secret, digest_size=16, key=key).digest()[:8]).decode().rstrip("=")
-    return [User(each, f"p{each - FIRST_ID}", token(secret), 1 + each % len(cluster.ids)) for each, secret in secrets.items()]
+        return (
+            base64.urlsafe_b64encode(secret + hashlib.blake2b(secret, digest_size=16, key=key).digest()[:8])
+            .decode()
+            .rstrip("=")
+        )
+
+    return [
+        User(each, f"p{each - FIRST_ID}", token(secret), 1 + each % len(cluster.ids))
+        for each, secret in secrets.items()
+    ]
 
 
 def create_room(cluster: Cluster, name: str, members: list[User]) -> str:
     room = str(write(cluster, "RoomService/CreateRoom", members[0].token, name=name)["roomId"])
     for first in range(1, len(members), 200):
-        write(cluster, "RoomService/ChangeMembers", members[0].token, roomId=room, change="MEMBER_CHANGE_ADD",
-              accountIds=[each.id for each in members[first:first + 200]])
+        write(
+            cluster,
+            "RoomService/ChangeMembers",
+            members[0].token,
+            roomId=room,
+            change="MEMBER_CHANGE_ADD",
+            accountIds=[each.id for each in members[first : first + 200]],
+        )
     for each in members:
         each.read_positions[room] = 0
     return room
 
 
 def send_all(cluster: Cluster, user: User, messages: list[Any]) -> None:
-    assert all(int(each["position"]) for each in cluster.call("MessageService/SendMessages", user.token, messages=messages)["results"])
+    assert all(
+        int(each["position"])
+        for each in cluster.call("MessageService/SendMessages", user.token, messages=messages)["results"]
+    )
 
 
 def post(method: str, token: str, fields: Any) -> bytes:
@@ -80,8 +105,10 @@ def post(method: str, token: str, fields: Any) -> bytes:
     body, kind = json.dumps(fields).encode(), "json"
     if method.endswith("/Watch"):
         body, kind = len(body).to_bytes(5) + body, "connect+json"
-    return (f"POST /parley.v1.{method} HTTP/1.0\r\nHost: 127.0.0.1\r\nAuthorization: Bearer {token}\r\n"
-            f"Content-Type: application/{kind}\r\nContent-Length: {len(body)}\r\n\r\n").encode() + body
+    return (
+        f"POST /parley.v1.{method} HTTP/1.0\r\nHost: 127.0.0.1\r\nAuthorization: Bearer {token}\r\n"
+        f"Content-Type: application/{kind}\r\nContent-Length: {len(body)}\r\n\r\n"
+    ).encode() + body
 
 
 class RoomWorkload:
@@ -103,11 +130,15 @@ class RoomWorkload:
         self.reactions: dict[int, set[User]] = defaultdict(set)
         self.kills = 0
 
-    async def call_any_node(self, user: User, request: Callable[[], bytes], read_response: Callable[[asyncio.StreamReader], Any]) -> Any:
+    async def call_any_node(
+        self, user: User, request: Callable[[], bytes], read_response: Callable[[asyncio.StreamReader], Any]
+    ) -> Any:
         """Sends the request to one node after another, until `read_response` returns a result."""
         for attempt in itertools.count(user.node):
             with contextlib.suppress(OSError, asyncio.IncompleteReadError):
-                reader, writer = await asyncio.open_connection("127.0.0.1", self.cluster.http[1 + attempt % len(self.cluster.ids)])
+                reader, writer = await asyncio.open_connection(
+                    "127.0.0.1", self.cluster.http[1 + attempt % len(self.cluster.ids)]
+                )
                 with contextlib.closing(writer):
                     writer.write(request())
                     await reader.readuntil(b"\r\n\r\n")
@@ -120,6 +151,7 @@ class RoomWorkload:
             response = json.loads(await reader.read() or '{"code": "unavailable"}')
             assert response.get("code") in (None, "unavailable", "deadline_exceeded"), response
             return response.get("position")
+
         request = post(method, user.token, fields | {"requestId": request_id()})
         return int(await asyncio.wait_for(self.call_any_node(user, lambda: request, read_response), TIMEOUT_S))
 
@@ -129,8 +161,15 @@ class RoomWorkload:
                 event = json.loads(await reader.readexactly(int.from_bytes(head)))
                 user.position = int(event["position"])
                 if "message" in event or "messageChanged" in event or "resync" in event:
-                    self.received_events[user].append((user.position, event.get("messageChanged", {}).get("change", "sent")))
-        await self.call_any_node(user, lambda: post("MessageService/Watch", user.token, {"afterPosition": user.position, "allEvents": True}), read_response)
+                    self.received_events[user].append(
+                        (user.position, event.get("messageChanged", {}).get("change", "sent"))
+                    )
+
+        await self.call_any_node(
+            user,
+            lambda: post("MessageService/Watch", user.token, {"afterPosition": user.position, "allEvents": True}),
+            read_response,
+        )
 
     async def do_random_action(self, user: User) -> None:
         """Sends, edits, reacts to or reads a message in one of the user's rooms."""
@@ -138,7 +177,11 @@ class RoomWorkload:
         mentioned = self.random.choice(self.members[room])
         body = f"@{mentioned.name} {self.random.random()}"
         action = self.random.choice(("send", "send", "edit", "react", "read"))
-        recent = [each for each, sender in self.messages[room][-20:] if action != "edit" or (sender is user and self.bodies[each][0] == "@")]
+        recent = [
+            each
+            for each, sender in self.messages[room][-20:]
+            if action != "edit" or (sender is user and self.bodies[each][0] == "@")
+        ]
         if action == "send" or not recent:
             message = await self.write(user, "MessageService/SendMessage", roomId=room, body=body)
             self.bodies[message] = body
@@ -148,13 +191,17 @@ class RoomWorkload:
         message = self.random.choice(recent)
         if action == "edit":
             self.bodies[message] = f"edited {body}"
-            position = await self.write(user, "MessageService/EditMessage", messageId=message, body=self.bodies[message])
+            position = await self.write(
+                user, "MessageService/EditMessage", messageId=message, body=self.bodies[message]
+            )
             self.expected_events[room].append((position, "MESSAGE_CHANGE_EDITED"))
         elif action == "react":
             removes = user in self.reactions[message]
             self.reactions[message] ^= {user}
             position = await self.write(user, "MessageService/React", messageId=message, emoji="👍", remove=removes)
-            self.expected_events[room].append((position, "MESSAGE_CHANGE_UNREACTED" if removes else "MESSAGE_CHANGE_REACTED"))
+            self.expected_events[room].append(
+                (position, "MESSAGE_CHANGE_UNREACTED" if removes else "MESSAGE_CHANGE_REACTED")
+            )
         else:
             await self.write(user, "RoomService/MarkRoomRead", roomId=room, upTo=message)
             user.read_positions[room] = max(user.read_positions[room], message)
@@ -173,28 +220,52 @@ class RoomWorkload:
             while not killer.done():
                 await asyncio.sleep(self.random.uniform(0, 2 * pause_s))
                 await self.do_random_action(user)
+
         watches = [asyncio.create_task(self.watch(each)) for each in self.users]
         killer = asyncio.create_task(asyncio.to_thread(self.kill_leaders, seconds, kill_every_s))
         await asyncio.gather(killer, *map(keep_acting, self.users))
         last = await self.write(self.users[0], "AccountService/SetProfile", about="the end")
-        await asyncio.to_thread(wait_until, lambda: all(each.position >= last for each in self.users), "every watch has received the last event")
+        await asyncio.to_thread(
+            wait_until,
+            lambda: all(each.position >= last for each in self.users),
+            "every watch has received the last event",
+        )
         for watch in watches:
             watch.cancel()
 
     def check(self) -> str:
         """Checks every room's messages, and every user's events and unread counts. Returns a summary."""
         for room, members in self.members.items():
-            listed = [(int(each["id"]), each["body"], sum(one["count"] for one in each["details"]["reactions"])) for each in self.cluster.pages(
-                "MessageService/ListMessages", "messages", members[0].token, members[0].node, conversationId=room, pageSize=500)]
+            listed = [
+                (int(each["id"]), each["body"], sum(one["count"] for one in each["details"]["reactions"]))
+                for each in self.cluster.pages(
+                    "MessageService/ListMessages",
+                    "messages",
+                    members[0].token,
+                    members[0].node,
+                    conversationId=room,
+                    pageSize=500,
+                )
+            ]
             self.messages[room].sort()
-            assert listed == [(each, self.bodies[each], len(self.reactions[each])) for each, _ in self.messages[room]], f"room {room}"
+            assert listed == [
+                (each, self.bodies[each], len(self.reactions[each])) for each, _ in self.messages[room]
+            ], f"room {room}"
         for user in self.users:
-            assert self.received_events[user] == sorted(each for room in user.read_positions for each in self.expected_events[room]), f"{user.name} received other events"
+            assert self.received_events[user] == sorted(
+                each for room in user.read_positions for each in self.expected_events[room]
+            ), f"{user.name} received other events"
             rooms = list(self.cluster.pages("RoomService/ListRooms", "rooms", user.token, user.node, joinedOnly=True))
             assert [room["id"] for room in rooms] == list(user.read_positions)
             for room in rooms:
-                new = [(sender is not user, f"@{user.name} " in self.bodies[each]) for each, sender in self.messages[room["id"]] if each > user.read_positions[room["id"]]]
+                new = [
+                    (sender is not user, f"@{user.name} " in self.bodies[each])
+                    for each, sender in self.messages[room["id"]]
+                    if each > user.read_positions[room["id"]]
+                ]
                 counts = (sum(other for other, _ in new[-1_000:]), sum(map(all, new)))
                 assert (room["seat"]["unreadCount"], room["seat"]["mentionCount"]) == counts, (user.name, room, counts)
-        return (f"{sum(map(len, self.expected_events.values())):,} messages, edits and reactions, delivered {sum(map(len, self.received_events.values())):,} times, "
-                f"{self.kills} leaders killed: none missed, duplicated or reordered; all counts agree")
+        return (
+            f"{sum(map(len, self.expected_events.values())):,} messages, edits and reactions, delivered {sum(map(len, self.received_events.values())):,} times, "
+            f"{self.kills} leaders killed: none missed, duplicated or reordered; all counts agree"
+        )

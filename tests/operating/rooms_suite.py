@@ -21,8 +21,13 @@ class Rooms(CliTest):
     def terminal(self, *arguments: str) -> int:
         """Runs the CLI as bob in a pseudo-terminal, and returns the file descriptor of our end."""
         ours, theirs = pty.openpty()
-        process = subprocess.Popen([BUILD / "parley", "--profile", "bob", *arguments], stdin=theirs, stdout=theirs, stderr=theirs,
-                                   env={"XDG_CONFIG_HOME": str(self.folder), "TERM": "xterm", "LANG": "C.UTF-8"})
+        process = subprocess.Popen(
+            [BUILD / "parley", "--profile", "bob", *arguments],
+            stdin=theirs,
+            stdout=theirs,
+            stderr=theirs,
+            env={"XDG_CONFIG_HOME": str(self.folder), "TERM": "xterm", "LANG": "C.UTF-8"},
+        )
         os.close(theirs)
         for step in (lambda: os.close(ours), process.wait, process.kill):
             self.addCleanup(step)
@@ -34,6 +39,7 @@ class Rooms(CliTest):
         def has_appeared() -> bool:
             screen.extend(os.read(terminal, 4_096) if select.select([terminal], [], [], 0)[0] else b"")
             return text.encode() in screen
+
         wait_until(has_appeared, f"the terminal shows {text!r}")
         return screen.decode(errors="replace")
 
@@ -42,20 +48,38 @@ class Rooms(CliTest):
         first = self.json_rows("ann", "send", "#große runde", "@bob lunch at one")[0]["position"]
         self.assertRegex(self.run_as("bob", "rooms"), "^#Große Runde +2 members, 1 unread, 1 for you: News")
         self.run_as("bob", "send", "--reply-to", first, "#Große Runde", "at", "lunch")
-        for arguments in (("edit", f"[{first}]", "lunch at two"), ("react", first), ("pin", first), ("me", "--name", "Anna Schmidt")):
+        for arguments in (
+            ("edit", f"[{first}]", "lunch at two"),
+            ("react", first),
+            ("pin", first),
+            ("me", "--name", "Anna Schmidt"),
+        ):
             self.assertIn("position", self.json_rows("ann", *arguments)[0])
         self.run_as("bob", "room", "read", "große runde")
-        self.assertRegex(self.run_as("ann", "show", first), r"#Große Runde .edited. .pinned. .👍 1.: lunch at two\n.*at one\n👍 ann\nread by 1: bob")
+        self.assertRegex(
+            self.run_as("ann", "show", first),
+            r"#Große Runde .edited. .pinned. .👍 1.: lunch at two\n.*at one\n👍 ann\nread by 1: bob",
+        )
         self.assertEqual([each["id"] for each in self.json_rows("bob", "history", "#große runde", "--pinned")], [first])
-        self.assertEqual([each["message"]["id"] for each in self.json_rows("bob", "search", "lunch at", "in:große runde")], [first])
-        self.assertRegex(self.run_as("bob", "room", "members", "große runde"), "^owner +ann +Anna Schmidt\nmember +bob\n$")
-        self.assertIn("zed: Account does not exist", self.run_as("ann", "room", "add", "große runde", "bob,", "zed", code=1))
+        self.assertEqual(
+            [each["message"]["id"] for each in self.json_rows("bob", "search", "lunch at", "in:große runde")], [first]
+        )
+        self.assertRegex(
+            self.run_as("bob", "room", "members", "große runde"), "^owner +ann +Anna Schmidt\nmember +bob\n$"
+        )
+        self.assertIn(
+            "zed: Account does not exist", self.run_as("ann", "room", "add", "große runde", "bob,", "zed", code=1)
+        )
         self.run_as("ann", "room", "create", "plans", "--private")
         self.assertIn("--force", self.run_as("ann", "leave", "plans", code=1))
         self.assertEqual(len(self.json_rows("bob", "search", "two lun*")), 1)
         self.assertEqual(self.json_rows("bob", "export", "out")[0]["messages"], 2)
         self.run_as("ann", "send", "bob", "direct")
-        self.assertIn("direct", self.run_as("bob", "watch", "--after", 0, "--count", 1), "a watch without --all must not show room events")
+        self.assertIn(
+            "direct",
+            self.run_as("bob", "watch", "--after", 0, "--count", 1),
+            "a watch without --all must not show room events",
+        )
 
         index = self.folder / "n2/search.db"
         wait_until(index.exists, "the index exists")
@@ -77,7 +101,11 @@ class Rooms(CliTest):
         self.assertIn("secret", self.run_as("ann", "--json", "search", "answer"))
         # This waits until all nodes have applied the retraction.
         self.parley_despite_elections("--timeout", 60, "cluster", "verify", "--data", "n1")
-        for arguments in (("watch", "--all", "--after", joined, "--count", 4), ("history", "#late"), ("search", "answer")):
+        for arguments in (
+            ("watch", "--all", "--after", joined, "--count", 4),
+            ("history", "#late"),
+            ("search", "answer"),
+        ):
             self.assertRegex(self.run_as("bob", "--json", *arguments), "(?s)^(?!.*secret).*answer")
 
     def test_removed_member_cannot_replay_the_room(self) -> None:
@@ -87,7 +115,9 @@ class Rooms(CliTest):
         self.run_as("ann", "send", "bob", "goodbye")
         # This waits until all nodes have applied the removal.
         self.parley_despite_elections("--timeout", 60, "cluster", "verify", "--data", "n1")
-        self.assertRegex(self.run_as("bob", "--json", "watch", "--all", "--after", 0, "--count", 2), "(?s)^(?!.*secret).*goodbye")
+        self.assertRegex(
+            self.run_as("bob", "--json", "watch", "--all", "--after", 0, "--count", 2), "(?s)^(?!.*secret).*goodbye"
+        )
 
     def test_retracted_words_leave_the_index_file_of_a_busy_node(self) -> None:
         node = self.cluster(1, "alone")
@@ -103,6 +133,7 @@ class Rooms(CliTest):
         def is_purged_under_load() -> bool:
             send(node, token, ["small talk"] * 200)
             return not is_on_disk("doorcode")
+
         sent = write(node, "MessageService/SendMessage", token, recipient="ann", body="4711doorcode")
         wait_until(lambda: is_on_disk("doorcode"), "the message is indexed")
         send(node, token, ["small talk"] * 200)
@@ -122,8 +153,14 @@ class Rooms(CliTest):
         self.wait_for_text(watch, "bob -> #Große Runde: here")
         wait_until(lambda: "unread" not in self.run_as("bob", "rooms"), "what was shown is read")
         token = self.json_rows("ann", "login", "ann")[0]["token"]
-        wait_until(lambda: all([each["online"] for each in self.nodes.call("AccountService/FindPeople", token, node)["profiles"]] == [False, True]
-                               for node in self.nodes.ids), "bob is online")
+        wait_until(
+            lambda: all(
+                [each["online"] for each in self.nodes.call("AccountService/FindPeople", token, node)["profiles"]]
+                == [False, True]
+                for node in self.nodes.ids
+            ),
+            "bob is online",
+        )
 
     def test_no_watch_misses_an_event_while_leaders_are_killed(self) -> None:
         workload = RoomWorkload(self.nodes, users=12, rooms=4, seed=1)

@@ -9,8 +9,19 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from fixtures import (BUILD, SERVICE_UID, TIMEOUT_S, Cluster, ProgramTest, free_port, inbox, needs_root, register, send,
-                      wait_until)
+from fixtures import (
+    BUILD,
+    SERVICE_UID,
+    TIMEOUT_S,
+    Cluster,
+    ProgramTest,
+    free_port,
+    inbox,
+    needs_root,
+    register,
+    send,
+    wait_until,
+)
 
 
 class Safeguards(ProgramTest):
@@ -30,7 +41,10 @@ class Safeguards(ProgramTest):
 
     def mount_disk(self, folder: Path) -> None:
         folder.mkdir(parents=True)
-        if subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", folder], capture_output=True).returncode != 0:
+        if (
+            subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", folder], capture_output=True).returncode
+            != 0
+        ):
             self.skipTest("cannot mount a file system")
         self.addCleanup(subprocess.run, ["umount", "--lazy", folder], check=True)
 
@@ -47,11 +61,17 @@ class Safeguards(ProgramTest):
         cluster.stop()
         cluster.client[1] = free_port()
         cluster.launch(1)
-        wait_until(lambda: "NO_NODE" not in self.shell("parley --json cluster status --data n1 && echo || echo NO_NODE"), "node 1 runs")
+        wait_until(
+            lambda: "NO_NODE" not in self.shell("parley --json cluster status --data n1 && echo || echo NO_NODE"),
+            "node 1 runs",
+        )
         self.assertIn("responds, but did not report its cluster id", self.shell(recover, code=1))
         cluster.stop_node(1)
         output = self.shell(recover)
-        self.assertRegex(output, r"(?s)Node 1 .* does not respond.*Node 2 .* does not respond.* are lost.*is now a single-node cluster")
+        self.assertRegex(
+            output,
+            r"(?s)Node 1 .* does not respond.*Node 2 .* does not respond.* are lost.*is now a single-node cluster",
+        )
         cluster.start_node(3)
         self.assertEqual(inbox(cluster, token, 3), ["kept"])
 
@@ -64,8 +84,10 @@ class Safeguards(ProgramTest):
         self.shell("cp -a n1 copy")
         peer = f'`peer = "127.0.0.1:{cluster.peer[1]}"`'
         self.assertIn(f"this node needs {peer}, and", self.shell(f"{recover} --data n1"))
-        self.assertIn(f'this node needs {peer} and `advertise-peer = "127.0.0.2:7701"`, and',
-                      self.shell(f"{recover} --data copy --advertise-peer 127.0.0.2:7701"))
+        self.assertIn(
+            f'this node needs {peer} and `advertise-peer = "127.0.0.2:7701"`, and',
+            self.shell(f"{recover} --data copy --advertise-peer 127.0.0.2:7701"),
+        )
 
     def test_old_node_refuses_a_second_recovery_and_logs_how_to_join(self) -> None:
         cluster, token = self.start_cluster_with_message(3)
@@ -74,7 +96,9 @@ class Safeguards(ProgramTest):
         self.shell("parleyd --id 1 --data n1 --recover-alone")
         cluster.start_node(1)
         send(cluster, token, ["after the recovery"])
-        self.assertIn("a former member is running another cluster", self.shell("parleyd --id 2 --data n2 --recover-alone", code=1))
+        self.assertIn(
+            "a former member is running another cluster", self.shell("parleyd --id 2 --data n2 --recover-alone", code=1)
+        )
         cluster.launch(2)
         cluster.wait_for_log(2, "Recover from a disaster")
 
@@ -82,7 +106,9 @@ class Safeguards(ProgramTest):
         cluster, token = self.start_cluster_with_message(3)
         cluster.stop_node(3)
         recover = "parleyd --id 3 --data n3 --recover-alone"
-        self.assertIn("cannot check whether the other nodes are running", self.shell(f"rm n3/state*; {recover}", code=1))
+        self.assertIn(
+            "cannot check whether the other nodes are running", self.shell(f"rm n3/state*; {recover}", code=1)
+        )
         cluster.stop()
         self.shell(f"{recover} --force")
         cluster.start_node(3)
@@ -116,7 +142,10 @@ class Safeguards(ProgramTest):
         finding = f"node 3 does not respond at --peer 127.0.0.1:{cluster.peer[3]}, which node 4 now uses"
         wait_until(lambda: finding in doctor(), "the doctor reports node 3")
         wait_until(lambda: "parley cluster remove 3" in doctor(), "the doctor advises removing node 3")
-        wait_until(lambda: f"--http {unresolvable} (the host name cannot be resolved)" in doctor(), "the doctor names the cause")
+        wait_until(
+            lambda: f"--http {unresolvable} (the host name cannot be resolved)" in doctor(),
+            "the doctor names the cause",
+        )
 
     def test_reset_deletes_data_only_if_a_running_cluster_has_a_copy(self) -> None:
         cluster, token = self.start_cluster_with_message(3)
@@ -140,7 +169,7 @@ class Safeguards(ProgramTest):
         cluster.start()
         register(cluster)  # The name is free again.
         cluster.stop()
-        aside, = self.folder.glob("n1/set-aside-*")
+        (aside,) = self.folder.glob("n1/set-aside-*")
         cluster.flags[1] = ["--data", aside]
         cluster.start()
         self.assertEqual(inbox(cluster, token), ["kept"])
@@ -152,14 +181,16 @@ class Safeguards(ProgramTest):
             self.mount_disk(folder)
             os.chown(folder, SERVICE_UID, SERVICE_UID)
         cluster = self.cluster(1)
-        self.shell(f"install -m 600 {Path(__file__).parents[1]}/released/format-2.backup old; parleyd --data n1 --restore old")
+        self.shell(
+            f"install -m 600 {Path(__file__).parents[1]}/released/format-2.backup old; parleyd --data n1 --restore old"
+        )
         cluster.start()
         cluster.stop()
         self.assertEqual([path for path in data.rglob("*") if path.lstat().st_uid != SERVICE_UID], [])
-        blob, = data.glob("blobs/??/*")
+        (blob,) = data.glob("blobs/??/*")
         self.shell("parleyd --data n1 --set-aside")
         self.assertFalse(blob.exists())
-        aside, = data.glob("set-aside-*")
+        (aside,) = data.glob("set-aside-*")
         self.assertEqual((aside / blob.relative_to(data)).stat().st_dev, (data / "blobs").stat().st_dev)
         self.shell("parleyd --data n1 --restore - <old")
         self.assertTrue(blob.exists())
@@ -169,8 +200,13 @@ class Safeguards(ProgramTest):
         cluster, token = self.start_cluster_with_message(1)
         send(cluster, token, [os.urandom(8_000).hex() for _ in range(40)])  # More data than a pipe can buffer.
         backup = "parley cluster backup --data n1"
-        for script in (f"{backup} - | cat >out", f"{backup} /dev/stdout | cat >out", f"{backup} /dev/stdout >out",
-                       f"{backup} /dev/fd/3 3>out", f"mkfifo fifo; timeout 60 cat fifo >out & {backup} fifo; wait"):
+        for script in (
+            f"{backup} - | cat >out",
+            f"{backup} /dev/stdout | cat >out",
+            f"{backup} /dev/stdout >out",
+            f"{backup} /dev/fd/3 3>out",
+            f"mkfifo fifo; timeout 60 cat fifo >out & {backup} fifo; wait",
+        ):
             with self.subTest(script):
                 self.shell(f"rm -f out; {script}; parley cluster backup --verify - <out")
         self.assertFalse((self.folder / "-").exists())
@@ -180,8 +216,13 @@ class Safeguards(ProgramTest):
         controller, terminal = pty.openpty()
         self.addCleanup(os.close, controller)
         self.addCleanup(os.close, terminal)
-        refused = subprocess.run([BUILD / "parley", *backup.split()[1:], "-"], cwd=self.folder, stdout=terminal,
-                                 stderr=subprocess.PIPE, timeout=TIMEOUT_S)
+        refused = subprocess.run(
+            [BUILD / "parley", *backup.split()[1:], "-"],
+            cwd=self.folder,
+            stdout=terminal,
+            stderr=subprocess.PIPE,
+            timeout=TIMEOUT_S,
+        )
         self.assertIn(b"is a terminal", refused.stderr)
 
     def test_a_backup_without_a_majority_warns_or_fails(self) -> None:
@@ -201,15 +242,25 @@ class Safeguards(ProgramTest):
         (self.folder / "parley").mkdir()
         (self.folder / "parley/default.toml").write_text("not TOML")
         for environment in ("-u HOME -u XDG_CONFIG_HOME", ""):
-            for words in ("cluster backup file --data n1", "cluster backup --verify file", "cluster status --data n1",
-                          "admin people --data n1", "cluster init-tls tls"):
+            for words in (
+                "cluster backup file --data n1",
+                "cluster backup --verify file",
+                "cluster status --data n1",
+                "admin people --data n1",
+                "cluster init-tls tls",
+            ):
                 with self.subTest(environment=environment, words=words):
                     self.shell(f"env {environment} parley {words}")
             self.assertIn("PROFILE", self.shell(f"rm -r file tls; env {environment} parley --json inbox", code=1))
 
     def test_help_leads_to_the_right_command(self) -> None:
-        for typed, meant in (("backup", "cluster backup"), ("doctor", "cluster doctor"), ("docter", "cluster doctor"),
-                             ("invite", "admin invite"), ("admin backup", "cluster backup")):
+        for typed, meant in (
+            ("backup", "cluster backup"),
+            ("doctor", "cluster doctor"),
+            ("docter", "cluster doctor"),
+            ("invite", "admin invite"),
+            ("admin backup", "cluster backup"),
+        ):
             self.assertRegex(self.parley(*typed.split(), code=2), f"did you mean .*parley {meant}")
         for typed in ("help cluster backup", "cluster help backup", "help backup", "backup --help"):
             self.assertIn("Usage: parley cluster backup", self.parley(*typed.split()))

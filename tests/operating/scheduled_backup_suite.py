@@ -44,7 +44,10 @@ class BackupsInFolder(ScheduledBackupTest):
             self.nodes.start_node(node)
         self.run_as("ann", "get", self.json_rows("ann", "files", "--mine")[0]["id"], "-o", "restored")
         self.assertEqual((self.folder / "restored").read_bytes(), self.contents)
-        self.assertRegex(self.parley("cluster", "backups", "--data", "new/n1", *self.access), "is a rehearsal, so it makes no backups.*\n$")
+        self.assertRegex(
+            self.parley("cluster", "backups", "--data", "new/n1", *self.access),
+            "is a rehearsal, so it makes no backups.*\n$",
+        )
         self.assertIn("confirm-restore", self.parley("cluster", "backups", "now", "--data", "new/n1", code=1))
         self.assertEqual(self.listed(), original)
         self.assertIn("now replaces", self.parley("--timeout", 60, "cluster", "confirm-restore", "--data", "new/n1"))
@@ -77,9 +80,13 @@ class BackupsInFolder(ScheduledBackupTest):
         (self.folder / "key").write_text("another key of enough length")
         # The error for a wrong key gives advice that depends on the command. A command that writes backups can use a
         # new backup location. A command that reads backups needs the existing ones, so it asks for the right key.
-        self.assertRegex(self.parley("cluster", "backups", "now", "--data", "n1", code=1), "wrong key .* new location with backup-to")
+        self.assertRegex(
+            self.parley("cluster", "backups", "now", "--data", "n1", code=1), "wrong key .* new location with backup-to"
+        )
         self.assertRegex(self.restore("fresh", code=1), "backups in .* were encrypted with another key; give their key")
-        self.assertRegex(self.restore("fresh", code=1, access=[]), "are encrypted[^;]*; give their key with --backup-key-file FILE$")
+        self.assertRegex(
+            self.restore("fresh", code=1, access=[]), "are encrypted[^;]*; give their key with --backup-key-file FILE$"
+        )
         self.assertRegex(self.backups("list", code=1), "wrong key for its backups; pass --backup-key-file FILE")
         (self.folder / "key").write_text("correct horse battery staple")
 
@@ -91,24 +98,36 @@ class BackupsInFolder(ScheduledBackupTest):
         self.assertIn(f"{name}: {blob} is damaged", self.backups("verify", code=1))
         self.back_up_now()
         self.assertIn("found no damage", self.backups("verify"))
-        self.assertNotIn("Not listed here", self.parley("cluster", "backups", "verify", "--name", "typo", "--data", "n1", *self.access, code=1))
+        self.assertNotIn(
+            "Not listed here",
+            self.parley("cluster", "backups", "verify", "--name", "typo", "--data", "n1", *self.access, code=1),
+        )
         self.nodes.stop()
         manifest = max(self.repository.glob("backups/*"))
         self.check_advice_for_wrong_paths(manifest)
         manifest.write_bytes(manifest.read_bytes()[:-1])
-        self.assertRegex(self.backups("verify", code=1), f"if the error persists, move away {re.escape(str(manifest))}$")
+        self.assertRegex(
+            self.backups("verify", code=1), f"if the error persists, move away {re.escape(str(manifest))}$"
+        )
 
     def check_advice_for_wrong_paths(self, manifest: Path) -> None:
         for command, code, advice in (
-                (["backups", "list", "typo"], 1, "typo does not exist"),
-                (["backups", "list", self.folder], 1, "contains the file parley-repository"),
-                (["backups", "list", manifest.parent], 1, "contains the file parley-repository"),
-                (["backups", "verify", "photo"], 2, "`parley cluster backup --verify photo`"),
-                (["backup", "--verify", self.repository], 1, f"`parley cluster backups verify {self.repository}`"),
-                (["backup", "--verify", manifest], 1, f"`parley cluster backups verify {self.repository} --name {manifest.name}`")):
+            (["backups", "list", "typo"], 1, "typo does not exist"),
+            (["backups", "list", self.folder], 1, "contains the file parley-repository"),
+            (["backups", "list", manifest.parent], 1, "contains the file parley-repository"),
+            (["backups", "verify", "photo"], 2, "`parley cluster backup --verify photo`"),
+            (["backup", "--verify", self.repository], 1, f"`parley cluster backups verify {self.repository}`"),
+            (
+                ["backup", "--verify", manifest],
+                1,
+                f"`parley cluster backups verify {self.repository} --name {manifest.name}`",
+            ),
+        ):
             self.assertIn(advice, self.parley("cluster", *command, code=code))
-        self.assertIn(f"--restore {self.repository} --restore-name {manifest.name}",
-                      self.command(BUILD / "parleyd", "--data", "fresh", "--restore", manifest, code=1))
+        self.assertIn(
+            f"--restore {self.repository} --restore-name {manifest.name}",
+            self.command(BUILD / "parleyd", "--data", "fresh", "--restore", manifest, code=1),
+        )
 
 
 if __name__ == "__main__":

@@ -38,8 +38,18 @@ class Host:
         self.http, self.client, self.peer = free_port(), free_port(), free_port()
         packaged = (ROOT / "packaging/parleyd.toml").read_text().replace("/var/lib/parley", str(self.data))
         self.config.write_text(packaged + "priority = 7  # my edit\n")
-        self.flags = ["--config", self.config, "--address", "127.0.0.1", "--http-port", self.http, "--client-port", self.client,
-                      "--peer-port", self.peer]
+        self.flags = [
+            "--config",
+            self.config,
+            "--address",
+            "127.0.0.1",
+            "--http-port",
+            self.http,
+            "--client-port",
+            self.client,
+            "--peer-port",
+            self.peer,
+        ]
         self.domain = ["--domain", f"localhost:{self.http}"]
 
     def settings(self):
@@ -47,7 +57,9 @@ class Host:
 
     def files(self):
         """Returns the contents of all files except the log, and the names of all folders."""
-        return {path: path.is_file() and path.read_bytes() for path in self.folder.rglob("*") if path.name != "parleyd.log"}
+        return {
+            path: path.is_file() and path.read_bytes() for path in self.folder.rglob("*") if path.name != "parleyd.log"
+        }
 
     def pid(self):
         """Returns the id of the node's process, or None if the node is not running."""
@@ -66,9 +78,14 @@ class Host:
 
     def call(self, method, service="AccountService", token=None, **fields):
         trust = ssl.create_default_context(cafile=self.folder / "tls/authority.crt")
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=trust))
-        request = urllib.request.Request(f"https://localhost:{self.http}/parley.v1.{service}/{method}", json.dumps(fields).encode(),
-                                         {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {}))
+        opener = urllib.request.build_opener(
+            urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=trust)
+        )
+        request = urllib.request.Request(
+            f"https://localhost:{self.http}/parley.v1.{service}/{method}",
+            json.dumps(fields).encode(),
+            {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {}),
+        )
         try:
             with opener.open(request, timeout=TIMEOUT_S) as response:
                 return json.load(response)
@@ -77,7 +94,9 @@ class Host:
                 return json.load(error)
 
     def register(self, name, link=""):
-        return self.call("CreateAccount", name=name, password=PASSWORD, requestId=request_id(), invitation=link.split("/")[-1])
+        return self.call(
+            "CreateAccount", name=name, password=PASSWORD, requestId=request_id(), invitation=link.split("/")[-1]
+        )
 
 
 def expired(code):
@@ -95,8 +114,14 @@ def expired(code):
 class Setup(ProgramTest):
     def setUp(self):
         super().setUp()
-        self.enterContext(mock.patch.dict(os.environ, {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
-                                          | {"PARLEYD_CONFIG": str(self.folder / "first/parleyd.toml")}, clear=True))
+        self.enterContext(
+            mock.patch.dict(
+                os.environ,
+                {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+                | {"PARLEYD_CONFIG": str(self.folder / "first/parleyd.toml")},
+                clear=True,
+            )
+        )
         self.first = self.host("first")
 
     def host(self, name):
@@ -127,8 +152,13 @@ class Setup(ProgramTest):
     def run_on_terminal(self, answers, *arguments):
         """Runs `parley setup` on a terminal on which `answers` has been typed, and returns what the terminal shows."""
         ours, theirs = pty.openpty()
-        with subprocess.Popen([str(word) for word in (BUILD / "parley", "setup", *arguments)], stdin=theirs, stdout=theirs, stderr=theirs,
-                              env=os.environ | {"TERM": "xterm"}) as process:
+        with subprocess.Popen(
+            [str(word) for word in (BUILD / "parley", "setup", *arguments)],
+            stdin=theirs,
+            stdout=theirs,
+            stderr=theirs,
+            env=os.environ | {"TERM": "xterm"},
+        ) as process:
             os.close(theirs)
             os.write(ours, answers.encode())
             shown = b""
@@ -141,10 +171,16 @@ class Setup(ProgramTest):
 
     def scan_qr_code(self, shown, background):
         """Draws the colored lines of a terminal into a picture with this background shade, and returns what zbarimg reads."""
-        rows = [[255 * (block in light) for block in line]
-                for line in re.findall(re.escape(WHITE_ON_BLACK) + "(.*?)\x1b\\[0m", shown) for light in ("█▀", "█▄")]
+        rows = [
+            [255 * (block in light) for block in line]
+            for line in re.findall(re.escape(WHITE_ON_BLACK) + "(.*?)\x1b\\[0m", shown)
+            for light in ("█▀", "█▄")
+        ]
         margin = [background] * 5
-        rows = [margin + row + margin for row in [[background] * len(rows[0])] * 5 + rows + [[background] * len(rows[0])] * 5]
+        rows = [
+            margin + row + margin
+            for row in [[background] * len(rows[0])] * 5 + rows + [[background] * len(rows[0])] * 5
+        ]
         pixels = b"".join(bytes(shade for shade in row for _ in range(4)) * 4 for row in rows)
         (self.folder / "qr.pgm").write_bytes(f"P5 {4 * len(rows[0])} {4 * len(rows)} 255\n".encode() + pixels)
         return self.command("zbarimg", "--quiet", "--raw", "--nodbus", "qr.pgm").strip()
@@ -160,7 +196,7 @@ class Setup(ProgramTest):
         shown = self.run_on_terminal(f"ann@example.org\nHTTPS://LocalHost:{host.http}/\n", *host.flags)
         self.assertIn("like an e-mail address", shown)
         self.assertIn("because localhost is not a name in the public DNS", shown)
-        link, = re.findall(rf"^https://localhost:{host.http}/#/invite/\S+", shown, re.MULTILINE)
+        (link,) = re.findall(rf"^https://localhost:{host.http}/#/invite/\S+", shown, re.MULTILINE)
         self.assertEqual([self.scan_qr_code(shown, background) for background in (0, 255)], [link, link])
         self.assertIn("priority = 7  # my edit\n", host.config.read_text())
         self.assertEqual(host.register("eve").get("code"), "permission_denied")
@@ -189,8 +225,15 @@ class Setup(ProgramTest):
         # `parley setup` opens the `--log` file just before it starts the node. That file is a FIFO here, so the command
         # blocks at that point until this test opens the FIFO too. Meanwhile the test starts the node itself, and checks
         # that registration is closed already.
-        with subprocess.Popen([str(word) for word in (BUILD / "parley", "setup", *host.flags, *host.domain, "--log", self.folder / "log")],
-                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as process:
+        with subprocess.Popen(
+            [
+                str(word)
+                for word in (BUILD / "parley", "setup", *host.flags, *host.domain, "--log", self.folder / "log")
+            ],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.PIPE,
+            text=True,
+        ) as process:
             next(line for line in process.stderr if "Starting the node" in line)
             with subprocess.Popen([BUILD / "parleyd", "--config", host.config], stderr=subprocess.DEVNULL) as node:
                 try:
@@ -212,7 +255,9 @@ class Setup(ProgramTest):
         self.assertIn("backup-every", self.refused(host, *host.domain, "--backup-every", "sometimes"))
         self.assertIn("as it was before", self.refused(host, *host.domain, "--encrypt-backups", "--log", "missing/log"))
         (self.folder / "short.key").write_text("short")
-        self.assertIn("short.key: the key must have", self.refused(host, *host.domain, "--backup-key-file", "short.key"))
+        self.assertIn(
+            "short.key: the key must have", self.refused(host, *host.domain, "--backup-key-file", "short.key")
+        )
         self.assertIn("does not exist", self.refused(host, *host.domain, "--restore", "missing", "--real"))
         self.assertIn("does not belong to a Parley node", self.refused(host, *host.domain, "--data", host.folder))
         host.config.write_text("data = \n")
@@ -222,27 +267,55 @@ class Setup(ProgramTest):
         host = self.first
         host.data.mkdir()
         (host.data / "state.db").touch()
-        self.assertRegex(self.refused(host, *host.domain), "(?s)but its log is missing.*Correct the problem above before")
+        self.assertRegex(
+            self.refused(host, *host.domain), "(?s)but its log is missing.*Correct the problem above before"
+        )
 
     def test_a_failure_names_the_changes_that_remain(self):
         host = self.first
-        with subprocess.Popen([BUILD / "parleyd", "--data", host.data, "--bootstrap", "--client", f"127.0.0.1:{host.client}",
-                               "--peer", f"127.0.0.1:{host.peer}", "--http", f"127.0.0.1:{host.http}"], stderr=subprocess.DEVNULL) as node:
+        with subprocess.Popen(
+            [
+                BUILD / "parleyd",
+                "--data",
+                host.data,
+                "--bootstrap",
+                "--client",
+                f"127.0.0.1:{host.client}",
+                "--peer",
+                f"127.0.0.1:{host.peer}",
+                "--http",
+                f"127.0.0.1:{host.http}",
+            ],
+            stderr=subprocess.DEVNULL,
+        ) as node:
             try:
-                wait_until(lambda: "open" in self.parley("admin", "registration", code=None), "the node has created an open chat")
+                wait_until(
+                    lambda: "open" in self.parley("admin", "registration", code=None),
+                    "the node has created an open chat",
+                )
             finally:
                 node.terminate()
         output = self.parley("setup", *host.flags, *host.domain, "--log", "missing/log", code=1)
         self.assertIn("as it was before, except that registration in the chat now requires an invitation.", output)
 
     def test_interrupted_command_is_undone_or_finished_by_the_next_run(self):
-        for number, (step, stop) in enumerate([("Creating the chat", signal.SIGINT), ("Starting the node", signal.SIGINT),
-                                               ("Creating the chat", signal.SIGKILL)]):
+        for number, (step, stop) in enumerate(
+            [
+                ("Creating the chat", signal.SIGINT),
+                ("Starting the node", signal.SIGINT),
+                ("Creating the chat", signal.SIGKILL),
+            ]
+        ):
             host = self.host(f"interrupted{number}")
             before = host.files()
-            with subprocess.Popen([str(word) for word in (BUILD / "parley", "setup", *host.flags, *host.domain)], stdout=subprocess.DEVNULL,
-                                  stderr=subprocess.PIPE, text=True, env=os.environ | {"TMPDIR": str(self.folder)},
-                                  preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as process:
+            with subprocess.Popen(
+                [str(word) for word in (BUILD / "parley", "setup", *host.flags, *host.domain)],
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.PIPE,
+                text=True,
+                env=os.environ | {"TMPDIR": str(self.folder)},
+                preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
+            ) as process:
                 next(line for line in process.stderr if step in line)
                 process.send_signal(stop)
                 rest = process.stderr.read()
@@ -268,23 +341,37 @@ class Setup(ProgramTest):
         line = self.parley("cluster", "invite").strip()
         self.assertIn("cut off", self.refused(second, "--join", line[:100], code=2))
         self.assertIn("as it was before", self.refused(second, "--join", line, "--log", "missing/log"))
-        self.assertIn("until a third joins", self.parley("setup", *second.flags, "--join", *line[20:].replace("0", "0\n", 1).split()))
+        self.assertIn(
+            "until a third joins",
+            self.parley("setup", *second.flags, "--join", *line[20:].replace("0", "0\n", 1).split()),
+        )
         self.assertFalse(self.set_up(second, "--join", line)["changed"])
         self.assertIn("used on another machine", self.refused(third, "--join", line))
         self.assertIn("has expired", self.refused(third, "--join", expired(line.split()[-1])))
         code = self.invite()
         self.assertIn("node 1 of that cluster already", self.parley("setup", "--join", code, "--start-over", code=1))
-        joined = json.loads(self.command(BUILD / "parley", "--json", "setup", *third.flags, "--join", "-", stdin=f"{code[:50]}\n{code[50:]}\n"))
+        joined = json.loads(
+            self.command(
+                BUILD / "parley", "--json", "setup", *third.flags, "--join", "-", stdin=f"{code[:50]}\n{code[50:]}\n"
+            )
+        )
         self.assertEqual([joined[key] for key in ("nodeId", "members", "voter")], [3, 3, True])
-        self.assertEqual([third.settings()[key] for key in ("advertise-http", "backup-every", "priority")],
-                         [f"https://localhost:{self.first.http}", "6h", 7])
+        self.assertEqual(
+            [third.settings()[key] for key in ("advertise-http", "backup-every", "priority")],
+            [f"https://localhost:{self.first.http}", "6h", 7],
+        )
         key = Path(third.settings()["backup-key-file"])
-        self.assertEqual((key.read_text(), key.parent, key.stat().st_mode & 0o777),
-                         ((self.first.folder / "backup.key").read_text(), third.folder, 0o600))
+        self.assertEqual(
+            (key.read_text(), key.parent, key.stat().st_mode & 0o777),
+            ((self.first.folder / "backup.key").read_text(), third.folder, 0o600),
+        )
         self.assertIn("token", third.register("ann", link))
         code = self.invite()
         self.first.kill()
-        self.assertRegex(self.refused(self.host("fourth"), "--join", code, code=3), r"cannot reach the inviting node at \S+ \(cannot connect\)")
+        self.assertRegex(
+            self.refused(self.host("fourth"), "--join", code, code=3),
+            r"cannot reach the inviting node at \S+ \(cannot connect\)",
+        )
 
     def test_failed_join_is_reversed_only_until_the_cluster_has_reached_the_node(self):
         self.set_up(self.first, *self.first.domain)
@@ -293,10 +380,14 @@ class Setup(ProgramTest):
         # The second machine advertises a port that accepts no connections, as if a firewall blocked it.
         closed = self.enterContext(socket.socket())
         closed.bind(("127.0.0.1", 0))
-        second.config.write_text(f'http = "127.0.0.1:{second.http}"\nclient = "127.0.0.1:{second.client}"\n'
-                                 f'peer = "127.0.0.1:{second.peer}"\nadvertise-peer = "127.0.0.1:{closed.getsockname()[1]}"\n')
+        second.config.write_text(
+            f'http = "127.0.0.1:{second.http}"\nclient = "127.0.0.1:{second.client}"\n'
+            f'peer = "127.0.0.1:{second.peer}"\nadvertise-peer = "127.0.0.1:{closed.getsockname()[1]}"\n'
+        )
         before = second.files()
-        output = self.parley("setup", "--config", second.config, "--http-port", second.http, "--join", code, "--wait", 1, code=1)
+        output = self.parley(
+            "setup", "--config", second.config, "--http-port", second.http, "--join", code, "--wait", 1, code=1
+        )
         self.assertRegex(output, r"(?s)Open that port.*as it was before.*parley cluster remove 2")
         self.assertEqual((second.files(), second.pid()), (before, None))
         joined = self.set_up(second, "--join", code)
@@ -305,8 +396,12 @@ class Setup(ProgramTest):
         # Interrupt the setup of a third node while it waits to be ready. There is time for that, because a third node
         # is ready only once it is a voter, two seconds after its first contact with the leader.
         code = self.invite()
-        with subprocess.Popen([str(word) for word in (BUILD / "parley", "setup", *third.flags, "--join", code)], stdout=subprocess.DEVNULL,
-                              stderr=subprocess.PIPE, text=True) as process:
+        with subprocess.Popen(
+            [str(word) for word in (BUILD / "parley", "setup", *third.flags, "--join", code)],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.PIPE,
+            text=True,
+        ) as process:
             next(line for line in process.stderr if "Copying the chat" in line)
             process.terminate()
             rest = process.stderr.read()
@@ -324,11 +419,17 @@ class Setup(ProgramTest):
         # The last step of a CA rotation deletes the files `authority.part-*`. A directory with such a name makes that
         # deletion fail, so node 2 cannot finish.
         obstacle.mkdir()
-        with subprocess.Popen([BUILD / "parley", "cluster", "rotate-ca", "--data", self.first.data], stdout=subprocess.DEVNULL,
-                              stderr=subprocess.DEVNULL) as rotation:
+        with subprocess.Popen(
+            [BUILD / "parley", "cluster", "rotate-ca", "--data", self.first.data],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        ) as rotation:
             try:
-                wait_until(lambda: (tls / "authority.crt").read_text() != old_ca and not (tls / "previous-authority.pem").exists(),
-                           "node 1 has completed its steps")
+                wait_until(
+                    lambda: (tls / "authority.crt").read_text() != old_ca
+                    and not (tls / "previous-authority.pem").exists(),
+                    "node 1 has completed its steps",
+                )
                 refusal = self.parley("cluster", "invite", code=1)
             finally:
                 obstacle.rmdir()
@@ -338,9 +439,28 @@ class Setup(ProgramTest):
 
     def warnings_of_restore(self, backup):
         """Restores `backup` on the first host, and returns the messages of the warnings by reason."""
-        done = subprocess.run([str(word) for word in (BUILD / "parley", "--json", "setup", *self.first.flags, *self.first.domain, "--restore", backup,
-                                                      "--rehearsal")], capture_output=True, text=True, timeout=TIMEOUT_S, check=True)
-        return {line["warning"]["reason"]: line["warning"]["message"] for line in map(json.loads, done.stderr.splitlines())}
+        done = subprocess.run(
+            [
+                str(word)
+                for word in (
+                    BUILD / "parley",
+                    "--json",
+                    "setup",
+                    *self.first.flags,
+                    *self.first.domain,
+                    "--restore",
+                    backup,
+                    "--rehearsal",
+                )
+            ],
+            capture_output=True,
+            text=True,
+            timeout=TIMEOUT_S,
+            check=True,
+        )
+        return {
+            line["warning"]["reason"]: line["warning"]["message"] for line in map(json.loads, done.stderr.splitlines())
+        }
 
     def test_restore_warns_about_an_old_backup(self):
         warnings = self.warnings_of_restore(ROOT / "tests/released/format-1.backup")
@@ -349,11 +469,14 @@ class Setup(ProgramTest):
 
     def test_restore_warns_about_a_backup_that_lacks_files(self):
         self.command(BUILD / "parleyd", "--id", 1, "--data", "n1", "--restore", ROOT / "tests/released/format-2.backup")
-        blob, = self.folder.glob("n1/blobs/??/*")
+        (blob,) = self.folder.glob("n1/blobs/??/*")
         blob.unlink()
         self.cluster(1).start()
         self.assertIn("chunks missing", self.parley("cluster", "backup", "incomplete", "--data", "n1", code=1))
-        self.assertIn("lacks 1 of its 1 file chunk,", self.warnings_of_restore(self.folder / "incomplete").get("FILES_LACKING", ""))
+        self.assertIn(
+            "lacks 1 of its 1 file chunk,",
+            self.warnings_of_restore(self.folder / "incomplete").get("FILES_LACKING", ""),
+        )
 
     def test_replaced_key_is_kept_although_the_output_is_closed(self):
         host = self.first
@@ -363,8 +486,13 @@ class Setup(ProgramTest):
         reader, closed = os.pipe()
         os.close(reader)
         self.addCleanup(os.close, closed)
-        subprocess.run([BUILD / "parley", "setup", "--config", host.config, "--backup-key-file", self.folder / "new.key"],
-                       stdout=closed, stderr=closed, timeout=TIMEOUT_S, check=False)
+        subprocess.run(
+            [BUILD / "parley", "setup", "--config", host.config, "--backup-key-file", self.folder / "new.key"],
+            stdout=closed,
+            stderr=closed,
+            timeout=TIMEOUT_S,
+            check=False,
+        )
         self.assertEqual([file.read_text() for file in sorted(host.folder.glob("backup.key*"))], [new_key, old_key])
         self.assertTrue(host.pid())
 
@@ -378,8 +506,12 @@ class Setup(ProgramTest):
         # Without its key, the host is like a second machine that mounts the same share.
         (host.folder / "backup.key").rename(self.folder / "first.key")
         host.config.write_text(re.sub(r"(?m)^backup-(key-file|to) .*\n", "", host.config.read_text()))
-        self.assertRegex(self.setup_messages(host, "--backup-to", "share"), "warning: .*share are encrypted; .*--backup-key-file")
-        self.assertRegex(self.parley("setup", "--encrypt-backups", code=1), "encrypted with another key; .*--backup-key-file")
+        self.assertRegex(
+            self.setup_messages(host, "--backup-to", "share"), "warning: .*share are encrypted; .*--backup-key-file"
+        )
+        self.assertRegex(
+            self.parley("setup", "--encrypt-backups", code=1), "encrypted with another key; .*--backup-key-file"
+        )
         self.assertNotIn("warning", self.setup_messages(host, "--backup-key-file", "first.key"))
 
     @unittest.skipUnless(os.geteuid() == 0, "only root can give files to another user")
@@ -394,14 +526,21 @@ class Setup(ProgramTest):
         self.assertNotIn("warning", self.setup_messages(host, *host.domain, "--encrypt-backups", program=parley))
         self.assertEqual(Path(f"/proc/{host.pid()}").stat().st_uid, user)
         owned = [host.folder / name for name in ("backup.key", "backups", "tls", "tls/authority.key", "data/log")]
-        self.assertEqual({path: path.stat().st_uid for path in [host.config, *owned]}, {host.config: 0} | dict.fromkeys(owned, user))
+        self.assertEqual(
+            {path: path.stat().st_uid for path in [host.config, *owned]}, {host.config: 0} | dict.fromkeys(owned, user)
+        )
         (self.folder / "private").mkdir(mode=0o700)
-        self.assertIn("may not enter one of the parent folders", self.setup_messages(host, "--backup-to", "private/new", program=parley))
+        self.assertIn(
+            "may not enter one of the parent folders",
+            self.setup_messages(host, "--backup-to", "private/new", program=parley),
+        )
         self.assertRegex(self.run_program(parley, "setup", *host.flags).stdout, "Backups: +They will fail")
         host.data.chmod(0o700)
         as_third_user = ["setpriv", f"--reuid={user - 1}", f"--regid={user - 1}", "--clear-groups"]
-        self.assertIn(f"may not access the installed node's data folder {host.data}",
-                      self.command(*as_third_user, parley, "cluster", "export", "export", code=2))
+        self.assertIn(
+            f"may not access the installed node's data folder {host.data}",
+            self.command(*as_third_user, parley, "cluster", "export", "export", code=2),
+        )
 
     def test_restore_as_a_rehearsal_for_real_and_over_an_existing_chat(self):
         first, other = self.first, self.host("other")
@@ -422,10 +561,17 @@ class Setup(ProgramTest):
         self.assertIn("token", other.register("bob", self.parley("admin", "invite", "--data", other.data).strip()))
 
         def people():
-            return [json.loads(line)["account"]["name"] for line in self.parley("--json", "admin", "people", "--data", other.data).splitlines()]
+            return [
+                json.loads(line)["account"]["name"]
+                for line in self.parley("--json", "admin", "people", "--data", other.data).splitlines()
+            ]
+
         (self.folder / "cut.backup").write_bytes((self.folder / "chat.backup").read_bytes()[:-10])
         self.assertIn("--start-over", self.parley("setup", *other.flags, "--restore", "chat.backup", "--real", code=1))
-        self.assertIn("as it was before", self.parley("setup", *other.flags, "--restore", "cut.backup", "--real", "--start-over", code=1))
+        self.assertIn(
+            "as it was before",
+            self.parley("setup", *other.flags, "--restore", "cut.backup", "--real", "--start-over", code=1),
+        )
         self.assertEqual(people(), ["ann", "bob"])
         self.set_up(other, "--restore", "chat.backup", "--real", "--start-over")
         self.assertEqual((people(), len(list(other.data.glob("set-aside-*")))), (["ann"], 1))
@@ -446,7 +592,9 @@ class Setup(ProgramTest):
         # keys were encrypted. The other machine creates a new CA.
         self.assertNotIn("could not decrypt", restore(first))
         self.assertEqual(push_key(first), original_key)
-        self.assertRegex(restore(other), "warning: .* could not decrypt its keys .* created new ones.*--backup-key-file FILE")
+        self.assertRegex(
+            restore(other), "warning: .* could not decrypt its keys .* created new ones.*--backup-key-file FILE"
+        )
         self.assertRegex(self.parley("cluster", "doctor", "--data", other.data, code=None), r"(?m)^ok +push ")
         self.assertNotEqual(push_key(other), original_key)
 

@@ -10,8 +10,16 @@ import unittest
 from collections.abc import Callable
 
 from contention import bystander_latencies, connect, cpu_seconds, looping, perform, watching
-from expensive_requests import (LONGEST_BODY, Request, hook_payload, hook_post, largest_valid_message, make_request,
-                                oversized_messages, public_methods)
+from expensive_requests import (
+    LONGEST_BODY,
+    Request,
+    hook_payload,
+    hook_post,
+    largest_valid_message,
+    make_request,
+    oversized_messages,
+    public_methods,
+)
 from fixtures import ProgramTest, register, send, wait_until, write
 
 METHODS = {method.name: method for method in public_methods()}
@@ -42,16 +50,26 @@ class Starvation(ProgramTest):
         for codec, size_bytes in (("json", 16_000), ("proto", 200_000)):
             for compressed in (False, True):
                 with self.subTest(codec=codec, compressed=compressed):
-                    self.assert_done_off_the_network_thread([
-                        make_request(method, codec, oversized_messages(method, codec, size_bytes)["unknown fields"], compressed)
-                        for method in public_methods()])
+                    self.assert_done_off_the_network_thread(
+                        [
+                            make_request(
+                                method,
+                                codec,
+                                oversized_messages(method, codec, size_bytes)["unknown fields"],
+                                compressed,
+                            )
+                            for method in public_methods()
+                        ]
+                    )
 
     def test_payloads_for_hooks_are_not_converted_on_the_network_thread(self) -> None:
         # A node converts the payload before it looks up the hook, so anybody can cause this work with a made-up token.
         values = {"token": "0" * 32, "payload": hook_payload("*a _", 100_000)}
         method = METHODS["PostToHook"]
-        for name, request in {"URL": hook_post(**values),
-                              "API": make_request(method, "proto", largest_valid_message(method, "proto", values))}.items():
+        for name, request in {
+            "URL": hook_post(**values),
+            "API": make_request(method, "proto", largest_valid_message(method, "proto", values)),
+        }.items():
             with self.subTest(name):
                 self.assert_done_off_the_network_thread([request] * 10)
 
@@ -59,22 +77,28 @@ class Starvation(ProgramTest):
         for _ in range(6):
             send(self.node, self.token, [LONGEST_BODY] * 10)
         message = largest_valid_message(METHODS["ListMessages"], "json", {"page_size": 500})
-        self.assert_done_off_the_network_thread([make_request(METHODS["ListMessages"], "json", message, token=self.token)] * 3)
+        self.assert_done_off_the_network_thread(
+            [make_request(METHODS["ListMessages"], "json", message, token=self.token)] * 3
+        )
 
     def test_ordinary_calls_do_not_wait_for_expensive_ones(self) -> None:
         message = oversized_messages(METHODS["MarkRead"], "json", 500_000)["many message_ids"]
         with looping(self.port, make_request(METHODS["MarkRead"], "json", message)) as answers:
             calls = bystander_latencies(self.port, self.token, "ann", lambda: answers.value >= 4)
-        self.assertGreater(len(calls), 8, "a call that waits for the parser takes at least as long as an expensive request")
+        self.assertGreater(
+            len(calls), 8, "a call that waits for the parser takes at least as long as an expensive request"
+        )
 
     def test_an_event_is_encoded_once_for_all_json_watchers(self) -> None:
         watchers, messages = 100, [{"recipient": "ann", "body": "a line of an import"}] * 300
         cpu = {}
         for codec in ("proto", "json"):
             with watching(self.port, self.token, watchers, b"a line of an import", codec) as received:
+
                 def burst() -> None:
                     self.node.call("MessageService/SendMessages", self.token, messages=messages)
                     wait_until(lambda: received.value == watchers * len(messages), "every watcher has every message")
+
                 cpu[codec] = self.cpu_of(burst)[1]
         self.assertLess(cpu["json"], 4 * cpu["proto"])
 

@@ -12,24 +12,41 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
 
-from fixtures import (BUILD, PASSWORD, TIMEOUT_S, Cluster, ProgramTest, free_port, inbox, register, send,
-                      sending_in_background, wait_until)
+from fixtures import (
+    BUILD,
+    PASSWORD,
+    TIMEOUT_S,
+    Cluster,
+    ProgramTest,
+    free_port,
+    inbox,
+    register,
+    send,
+    sending_in_background,
+    wait_until,
+)
 
 GREETING = b"PARLEY NODE 1\r\n"
 
 
 def hello(node: int) -> bytes:
     """Builds the Hello of a node that has no data (see peer.proto)."""
+
     def field(number: int, content: bytes) -> bytes:
         return bytes([number << 3 | 2, len(content)]) + content
-    frame = field(1, field(1, field(2, bytes([0x08, node, 0x11]) + b"12345678") + field(3, b"127.0.0.1:%d" % free_port())))
+
+    frame = field(
+        1, field(1, field(2, bytes([0x08, node, 0x11]) + b"12345678") + field(3, b"127.0.0.1:%d" % free_port()))
+    )
     return GREETING + struct.pack("<IB", len(frame), 0) + frame
 
 
 def exchange(port: int, request: bytes, tls: ssl.SSLContext | None) -> bytes:
     """Sends the bytes, and returns everything that is received until the connection closes."""
     received = b""
-    with socket.create_connection(("127.0.0.1", port), TIMEOUT_S) as plain, contextlib.suppress(ssl.SSLError, ConnectionError):
+    with socket.create_connection(("127.0.0.1", port), TIMEOUT_S) as plain, contextlib.suppress(
+        ssl.SSLError, ConnectionError
+    ):
         with tls.wrap_socket(plain, server_hostname="127.0.0.1") if tls else plain as connection:
             connection.sendall(request)
             while more := connection.recv(65_536):
@@ -64,21 +81,52 @@ class Tls(ProgramTest):
         self.assertIn("uses TLS: add --tls", self.parley(*servers, "login", "ann", code=3))
         self.assertIn("with --authority", self.parley(*servers, "--tls", "login", "ann", code=3))
         with mock.patch.dict(os.environ, SSL_CERT_FILE=str(self.folder / "tls/authority.crt")):
-            self.assertRegex(self.parley(*servers, "--tls", "login", "ann", code=3), "SSL_CERT_FILE has no effect.*with --authority")
+            self.assertRegex(
+                self.parley(*servers, "--tls", "login", "ann", code=3), "SSL_CERT_FILE has no effect.*with --authority"
+            )
         self.parley(*servers, "--authority", "tls/authority.crt", "login", "ann")
         for options, version in ((["--tlsv1.3"], "2"), (["--tls-max", "1.2"], "2"), (["--http1.1"], "1.1")):
-            self.assertEqual(f"200 {version}", self.command(
-                "curl", "-sS", "--noproxy", "*", "--cacert", "tls/authority.crt", *options, "-o", "page",
-                "-w", "%{http_code} %{http_version}", f"https://localhost:{cluster.http[1]}/"))
-        self.assertIn("--advertise-http https://other.example", self.command(
-            "curl", "-sS", "--noproxy", "*", "--cacert", "tls/authority.crt", "-H", "Host: other.example",
-            f"https://localhost:{cluster.http[1]}/"))
-        bench = json.loads(self.parley("--json", "--timeout", 60, "bench", "watch", "--seconds", 1, "--watchers", 8, "--warmup", 0))
+            self.assertEqual(
+                f"200 {version}",
+                self.command(
+                    "curl",
+                    "-sS",
+                    "--noproxy",
+                    "*",
+                    "--cacert",
+                    "tls/authority.crt",
+                    *options,
+                    "-o",
+                    "page",
+                    "-w",
+                    "%{http_code} %{http_version}",
+                    f"https://localhost:{cluster.http[1]}/",
+                ),
+            )
+        self.assertIn(
+            "--advertise-http https://other.example",
+            self.command(
+                "curl",
+                "-sS",
+                "--noproxy",
+                "*",
+                "--cacert",
+                "tls/authority.crt",
+                "-H",
+                "Host: other.example",
+                f"https://localhost:{cluster.http[1]}/",
+            ),
+        )
+        bench = json.loads(
+            self.parley("--json", "--timeout", 60, "bench", "watch", "--seconds", 1, "--watchers", 8, "--warmup", 0)
+        )
         self.assertGreater(bench["acknowledged_per_s"], 0)
         leader = wait_until(cluster.leader, "a leader")
         cluster.kill_node(leader)
         send(cluster, token, bodies[60:], node=leader % 3 + 1)
-        self.assertCountEqual([json.loads(connection)["body"] for connection in self.parley("--json", "inbox").splitlines()], bodies)
+        self.assertCountEqual(
+            [json.loads(connection)["body"] for connection in self.parley("--json", "inbox").splitlines()], bodies
+        )
         cluster.start_node(leader)
         self.assertCountEqual(inbox(cluster, token, leader), bodies)
         cluster.stop()
@@ -91,14 +139,17 @@ class Tls(ProgramTest):
             "signed by an unknown CA": self.client_context(self.issue_certificate("other", "foreign", "node 2")),
             "its certificate has expired": self.client_context(self.issue_certificate("old", "tls", "node 2", days=-1)),
             "its join token was not issued by this node": self.client_context(None, "parley-code/1"),
-            "it does not use TLS": None}
+            "it does not use TLS": None,
+        }
         for reason, context in rejected_peers.items():
             with self.subTest(reason):
                 cluster.start()
                 for _ in range(5):
                     received = exchange(cluster.peer[1], hello(2), context)
                     self.assertTrue(received == b"" if context else b"accepts only TLS" in received, received)
-                self.assertEqual(len(json.loads(self.parley("--json", "cluster", "status", "--data", "n1"))["nodes"]), 1)
+                self.assertEqual(
+                    len(json.loads(self.parley("--json", "cluster", "status", "--data", "n1"))["nodes"]), 1
+                )
                 cluster.stop()
                 log = cluster.log_file(1).read_text()
                 self.assertEqual(log.count(reason), 1, log)
@@ -126,20 +177,39 @@ class Tls(ProgramTest):
         cluster.start()
         cluster.tls = None
         own = f"127.0.0.1:{cluster.http[1]}"
-        for verb, target, host in (("GET", "/", own), ("HEAD", "/a%20b?c=d", "chat.example.org"),
-                                   ("GET", "//other.invalid/", "localhost:8443"), ("GET", "/", "[::1]:8443")):
+        for verb, target, host in (
+            ("GET", "/", own),
+            ("HEAD", "/a%20b?c=d", "chat.example.org"),
+            ("GET", "//other.invalid/", "localhost:8443"),
+            ("GET", "/", "[::1]:8443"),
+        ):
             status, headers, _ = cluster.request(1, verb, target, headers={"Host": host})
-            self.assertEqual((status, headers["Location"], headers["Cache-Control"]), (307, f"https://{host}{target}", "no-store"))
+            self.assertEqual(
+                (status, headers["Location"], headers["Cache-Control"]), (307, f"https://{host}{target}", "no-store")
+            )
         refused = [(path, {}) for path in ("/healthz", "/readyz", "/metrics", "/parley.v1.ClusterService/GetStatus")]
         refused += [("/files/1", {"Authorization": "Bearer x"}), ("/", {"X-Forwarded-Proto": "https"})]
-        refused += [("/", {"Host": host}) for host in ("other.invalid", ".example.org", f"{own}@other.invalid", "localhost/x",
-                                                       "localhost\\x", "localhost:x", "a b", "")]
+        refused += [
+            ("/", {"Host": host})
+            for host in (
+                "other.invalid",
+                ".example.org",
+                f"{own}@other.invalid",
+                "localhost/x",
+                "localhost\\x",
+                "localhost:x",
+                "a b",
+                "",
+            )
+        ]
         for path, headers in refused:
             status, response_headers, body = cluster.request(1, "GET", path, headers=headers)
             self.assertEqual((status, response_headers["Location"]), (400, None), (path, headers))
             self.assertIn(b"accepts only TLS", body)
         page = b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"
-        self.assertEqual(exchange(cluster.http[1], page * 2, None).count(b"HTTP/1.1 "), 1, "the connection ends after one answer")
+        self.assertEqual(
+            exchange(cluster.http[1], page * 2, None).count(b"HTTP/1.1 "), 1, "the connection ends after one answer"
+        )
         self.assertTrue(exchange(cluster.peer[1], page, None).startswith(b"HTTP/1.1 400"))
 
     def test_a_client_that_negotiated_http2_must_send_its_preface(self) -> None:
@@ -159,12 +229,23 @@ class Tls(ProgramTest):
         cluster.stop_node(2)
         cluster.flags[2] = []
         cluster.launch(2)
-        cluster.wait_for_log(1, "is listed as node 2, but it does not use TLS; either all nodes must use --tls, or none")
+        cluster.wait_for_log(
+            1, "is listed as node 2, but it does not use TLS; either all nodes must use --tls, or none"
+        )
         cluster.wait_for_log(2, "start this node with --tls")
         self.assertFalse(cluster.is_ready(1))
         cluster.stop_node(2)
-        self.assertIn("cannot connect; check that the node is running with --tls", self.parley(
-            "cluster", "join-tls", "third", f"127.0.0.1:{cluster.peer[2]}", self.parley("cluster", "code", "tls"), code=3))
+        self.assertIn(
+            "cannot connect; check that the node is running with --tls",
+            self.parley(
+                "cluster",
+                "join-tls",
+                "third",
+                f"127.0.0.1:{cluster.peer[2]}",
+                self.parley("cluster", "code", "tls"),
+                code=3,
+            ),
+        )
 
     def test_join_token_is_valid_once_for_an_hour_and_sent_only_to_its_cluster(self) -> None:
         cluster, foreign = self.cluster(1, tls=True), self.cluster(1, "foreign", tls=True)
@@ -177,13 +258,15 @@ class Tls(ProgramTest):
         join_token = self.parley("cluster", "code", "tls")
         self.assertIn("the token was not sent", join("second", foreign.peer[1], 1))
         self.assertIn("that is a client port", join("second", cluster.client[1], 1))
-        self.assertRegex(join("foreign/tls", cluster.peer[1], 1),
-                         "already exists.*if no cluster or backup needs this CA any more, move all files out of foreign/tls ")
+        self.assertRegex(
+            join("foreign/tls", cluster.peer[1], 1),
+            "already exists.*if no cluster or backup needs this CA any more, move all files out of foreign/tls ",
+        )
         self.assertIn(f"--join 127.0.0.1:{cluster.peer[1]}", join("second", cluster.peer[1], 0))
         self.assertEqual((self.folder / "second/authority.key").stat().st_mode & 0o777, 0o600)
         self.assertIn("valid once", join("third", cluster.peer[1], 1))
         join_token = self.parley("cluster", "code", "tls")
-        file, = self.folder.glob("tls/code-*")
+        (file,) = self.folder.glob("tls/code-*")
         os.utime(file, (0, file.stat().st_mtime - 3_602))
         join("third", cluster.peer[1], 1)
         self.assertEqual(list(self.folder.glob("third/*")), [])
@@ -196,12 +279,14 @@ class Tls(ProgramTest):
             cluster.start()
         token, peer = register(cluster), f"127.0.0.1:{cluster.peer[1]}"
         join_token = self.parley("cluster", "code", "tls")
-        token_file, = self.folder.glob("tls/code-*")
+        (token_file,) = self.folder.glob("tls/code-*")
         abandoned_token = self.parley("cluster", "code", "tls")
         stall = token_file.with_suffix(".stall")
         stall.touch()
         with ThreadPoolExecutor() as pool:
-            joining = pool.submit(self.parley, "--timeout", TIMEOUT_S, "cluster", "join-tls", "second", peer, join_token)
+            joining = pool.submit(
+                self.parley, "--timeout", TIMEOUT_S, "cluster", "join-tls", "second", peer, join_token
+            )
             try:
                 wait_until(token_file.with_suffix(".stalled").exists, "the node is deleting the token's file")
                 send(cluster, token, ["sent while the disk stalls"])
@@ -212,7 +297,9 @@ class Tls(ProgramTest):
             finally:
                 stall.unlink()
             joining.result()
-        self.assertEqual((self.folder / "second/authority.crt").read_text(), (self.folder / "tls/authority.crt").read_text())
+        self.assertEqual(
+            (self.folder / "second/authority.crt").read_text(), (self.folder / "tls/authority.crt").read_text()
+        )
         self.parley("cluster", "join-tls", "third", peer, abandoned_token)
         cluster.stop()
 
@@ -230,17 +317,23 @@ class Tls(ProgramTest):
         first = chain.read_text()
         renewed, new_key = self.issue_certificate("renewed", "public", "second", hosts="DNS:localhost")
         # Write the chain as Notepad would (UTF-16 and CRLF), and with the CA's certificate first.
-        chain.write_text((self.folder / "public/authority.crt").read_text() + renewed.read_text(), "utf-16", newline="\r\n")
+        chain.write_text(
+            (self.folder / "public/authority.crt").read_text() + renewed.read_text(), "utf-16", newline="\r\n"
+        )
         cluster.wait_for_log(1, "the key does not match the certificate")
         self.assertEqual(served_certificate(), first)
-        self.assertIn("does not match the certificate", self.command(BUILD / "parleyd", "check-config", *cluster.flags[1], code=1))
+        self.assertIn(
+            "does not match the certificate", self.command(BUILD / "parleyd", "check-config", *cluster.flags[1], code=1)
+        )
         shutil.copy(new_key, key)
         wait_until(lambda: served_certificate() == renewed.read_text(), "the renewed certificate is served")
         self.issue_certificate("own", "public", "third", hosts="DNS:other.example.org")
         cluster.wait_for_log(1, "is not valid for localhost")
         self.assertEqual(served_certificate(), renewed.read_text())
         register_arguments = ("--authority", "public/authority.crt", "register", "ann", "--servers")
-        self.assertIn("for a different host name", self.parley(*register_arguments, f"127.0.0.1:{cluster.client[1]}", code=3))
+        self.assertIn(
+            "for a different host name", self.parley(*register_arguments, f"127.0.0.1:{cluster.client[1]}", code=3)
+        )
         self.parley(*register_arguments, f"localhost:{cluster.client[1]}")
 
     def test_openssl_is_still_usable_after_the_exit_handlers(self) -> None:
@@ -249,8 +342,19 @@ class Tls(ProgramTest):
         """
         cluster = self.cluster(1, tls=True)
         cluster.start()
-        output = self.command("env", f"LD_PRELOAD={BUILD}/tests/libparley_exit_preload.so", BUILD / "parley", "--password-stdin", "--tls",
-                              "login", "ann", "--servers", f"127.0.0.1:{cluster.client[1]}", code=3, stdin=PASSWORD + "\n")
+        output = self.command(
+            "env",
+            f"LD_PRELOAD={BUILD}/tests/libparley_exit_preload.so",
+            BUILD / "parley",
+            "--password-stdin",
+            "--tls",
+            "login",
+            "ann",
+            "--servers",
+            f"127.0.0.1:{cluster.client[1]}",
+            code=3,
+            stdin=PASSWORD + "\n",
+        )
         self.assertIn("OpenSSL is whole", output)
 
     def test_enabling_tls_and_changing_the_ca_lose_no_message(self) -> None:
@@ -267,8 +371,17 @@ class Tls(ProgramTest):
 
         with sending_in_background(lambda body: send(cluster, token, [body], node=2)) as acknowledged:
             self.parley("cluster", "init-tls", "tls")
-            self.assertIn("restart that node with --tls", self.parley(
-                "cluster", "join-tls", "tls2", f"127.0.0.1:{cluster.peer[1]}", self.parley("cluster", "code", "tls"), code=1))
+            self.assertIn(
+                "restart that node with --tls",
+                self.parley(
+                    "cluster",
+                    "join-tls",
+                    "tls2",
+                    f"127.0.0.1:{cluster.peer[1]}",
+                    self.parley("cluster", "code", "tls"),
+                    code=1,
+                ),
+            )
             for node in cluster.ids:
                 restart(node, "--tls", self.enroll(cluster, node) if node > 1 else self.folder / "tls", "--insecure")
             cluster.tls = self.client_context(None)
@@ -281,7 +394,9 @@ class Tls(ProgramTest):
             cluster.stop_node(1)
             cluster.launch(1)
             cluster.wait_for_log(1, "signed by an unknown CA")
-            self.assertRegex(self.parley("cluster", "doctor", "--data", "n2", code=None), "different CAs.*: node 1 .*; nodes 2, 3 ")
+            self.assertRegex(
+                self.parley("cluster", "doctor", "--data", "n2", code=None), "different CAs.*: node 1 .*; nodes 2, 3 "
+            )
             for node in (2, 3):
                 restart(node, "--tls", self.enroll(cluster, node))
         for node in cluster.ids:

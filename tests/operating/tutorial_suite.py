@@ -48,7 +48,9 @@ def is_as_documented(step: Step, printed: str) -> bool:
     documented, actual = normalized_lines(step.output), normalized_lines(printed)
     if step.command.endswith("cluster status"):  # Ignore the order of the rows, because any node may be the leader.
         documented, actual = sorted(documented), sorted(actual)
-    pattern = "".join(re.escape(line).replace("…", ".*") + "\n" + (r"(?:.*\n)*" if line.endswith("…") else "") for line in documented)
+    pattern = "".join(
+        re.escape(line).replace("…", ".*") + "\n" + (r"(?:.*\n)*" if line.endswith("…") else "") for line in documented
+    )
     return re.fullmatch(pattern, "".join(f"{line}\n" for line in actual)) is not None
 
 
@@ -60,8 +62,16 @@ class Shell:
     def __init__(self, prefix: list[str], home: Path) -> None:
         home.mkdir(exist_ok=True)
         environment = {"HOME": str(home), "PATH": f"{BUILD}:{os.environ['PATH']}:/usr/sbin", "LANG": "C.UTF-8"}
-        self.process = subprocess.Popen([*prefix, "bash"], cwd=home, env=environment, start_new_session=True, bufsize=0,
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        self.process = subprocess.Popen(
+            [*prefix, "bash"],
+            cwd=home,
+            env=environment,
+            start_new_session=True,
+            bufsize=0,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL,
+        )
         # `kill 0` signals the shell's whole process group, so the trap kills all processes that the shell started.
         self.run("trap 'kill -KILL 0' EXIT; shopt -s expand_aliases; ip link set lo up")
 
@@ -75,7 +85,9 @@ class Shell:
         self.process.stdin.write(b"{ %s\n} </dev/null 2>&1; echo %s$?\n" % (command.encode(), self.END))
         received = b""
         while not (self.END in received and received.endswith(b"\n")):
-            assert select.select([self.process.stdout], [], [], TIMEOUT_S)[0], f"{command}\nhangs after printing: {received!r}"
+            assert select.select([self.process.stdout], [], [], TIMEOUT_S)[
+                0
+            ], f"{command}\nhangs after printing: {received!r}"
             data = self.process.stdout.read(65_536)
             assert data, f"{command}\nended the shell after printing: {received!r}"
             received += data
@@ -95,10 +107,14 @@ class PageTest(ProgramTest):
         # On a busy machine, an unexpected election can change the output of the two commands below. They are safe to
         # repeat, so retry them until their output is as documented.
         if step.command.endswith("cluster status") or "cluster transfer" in step.command:
-            wait_until(lambda: is_as_documented(step, shell.run(step.command)), f"{step.command} prints:\n{step.output}")
+            wait_until(
+                lambda: is_as_documented(step, shell.run(step.command)), f"{step.command} prints:\n{step.output}"
+            )
             return
         printed = shell.run(step.command)
-        self.assertTrue(is_as_documented(step, printed), f"{step.command}\nthe page shows:\n{step.output}but it printed:\n{printed}")
+        self.assertTrue(
+            is_as_documented(step, printed), f"{step.command}\nthe page shows:\n{step.output}but it printed:\n{printed}"
+        )
 
 
 @needs_root
@@ -125,14 +141,21 @@ class Tutorial(PageTest):
         self.first_terminal.write_text("")
         # A shell without a terminal makes its background jobs ignore SIGINT, which `env` undoes.
         self.shell.run(f"env --default-signal=INT {step.command} >'{self.first_terminal}' 2>&1 &")
-        wait_until(lambda: re.search("^(Ctrl-C stops|dev: )", self.first_terminal.read_text(), re.MULTILINE), "./dev run has started")
+        wait_until(
+            lambda: re.search("^(Ctrl-C stops|dev: )", self.first_terminal.read_text(), re.MULTILINE),
+            "./dev run has started",
+        )
         printed = self.first_terminal.read_text()
-        self.assertTrue(is_as_documented(step, printed), f"the page shows:\n{step.output}but ./dev run printed:\n{printed}")
+        self.assertTrue(
+            is_as_documented(step, printed), f"the page shows:\n{step.output}but ./dev run printed:\n{printed}"
+        )
         for alias in re.findall(r"^ +(alias .*)$", printed, re.MULTILINE):
             self.shell.run(alias)
 
     def leader_pid(self) -> str:
-        leader = wait_until(lambda: re.findall(r"^ +(\d) +leader ", self.shell.run("alice cluster status"), re.MULTILINE), "a leader")[0]
+        leader = wait_until(
+            lambda: re.findall(r"^ +(\d) +leader ", self.shell.run("alice cluster status"), re.MULTILINE), "a leader"
+        )[0]
         return str(re.findall(rf"^node {leader} .* process (\d+)$", self.first_terminal.read_text(), re.MULTILINE)[0])
 
     def test_commands_do_what_the_page_shows(self) -> None:
@@ -154,8 +177,10 @@ class FailoverDemo(PageTest):
         switch.run("ip link add br0 type bridge && ip link set br0 up")
         machines = {number: self.open_shell(f"machine {number}") for number in (1, 2, 3)}
         for number, machine in machines.items():
-            switch.run(f"ip link add port{number} type veth peer name eth0 netns {machine.process.pid} && "
-                       f"ip link set port{number} master br0 up")
+            switch.run(
+                f"ip link add port{number} type veth peer name eth0 netns {machine.process.pid} && "
+                f"ip link set port{number} master br0 up"
+            )
             machine.run(f"N={number} && ip address add 192.0.2.$N/24 dev eth0 && ip link set eth0 up")
         return machines
 

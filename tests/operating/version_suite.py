@@ -16,8 +16,21 @@ class Versions(ProgramTest):
         return self.command(ROOT / "cmake/version.py", "0.2", source).strip()
 
     def commit(self, date: str) -> str:
-        self.command("env", f"GIT_COMMITTER_DATE={date}", "git", "-C", "repo", "-c", "user.name=Ann", "-c", "user.email=ann@example.org",
-                     "commit", "--allow-empty", "-m", "change")
+        self.command(
+            "env",
+            f"GIT_COMMITTER_DATE={date}",
+            "git",
+            "-C",
+            "repo",
+            "-c",
+            "user.name=Ann",
+            "-c",
+            "user.email=ann@example.org",
+            "commit",
+            "--allow-empty",
+            "-m",
+            "change",
+        )
         return self.version_of("repo")
 
     def assert_rising(self, versions: list[str]) -> None:
@@ -37,7 +50,9 @@ class Versions(ProgramTest):
     def test_every_commit_is_newer_than_its_parent(self) -> None:
         self.make_repository()
         dates = ["2026-12-31T23:59:58Z"] * 8 + ["2020-01-01T00:00:00Z", "2027-01-01T09:00:00Z", "2027-01-01T10:00:00Z"]
-        self.assert_rising(["0.1.0", *(version for version, _ in RELEASES if version.startswith("0.1.")), *map(self.commit, dates)])
+        self.assert_rising(
+            ["0.1.0", *(version for version, _ in RELEASES if version.startswith("0.1.")), *map(self.commit, dates)]
+        )
 
     def test_a_tree_without_history_has_a_version(self) -> None:
         self.make_repository()

@@ -30,15 +30,23 @@ class Watchers(ProgramTest):
     def test_deadlines_expire_on_more_connections_than_one_tick_checks(self) -> None:
         cluster = self.cluster(1)
         cluster.start()
-        request = post("MessageService/Watch", register(cluster), {}).replace(b"\r\n", b"\r\nConnect-Timeout-Ms: 1000\r\n", 1)
-        connections = [self.enterContext(socket.create_connection(("127.0.0.1", cluster.http[1]), TIMEOUT_S)) for _ in range(1_200)]
+        request = post("MessageService/Watch", register(cluster), {}).replace(
+            b"\r\n", b"\r\nConnect-Timeout-Ms: 1000\r\n", 1
+        )
+        connections = [
+            self.enterContext(socket.create_connection(("127.0.0.1", cluster.http[1]), TIMEOUT_S)) for _ in range(1_200)
+        ]
         # Only the last 50 watches have a deadline. One tick of the listener's timer checks 500 connections, so the
         # node finds these deadlines only if each tick continues where the previous one stopped.
         for connection in connections:
-            connection.sendall(request if connection in connections[-50:] else request.replace(b"Connect-Timeout-Ms", b"X-Unused"))
+            connection.sendall(
+                request if connection in connections[-50:] else request.replace(b"Connect-Timeout-Ms", b"X-Unused")
+            )
         for connection in connections[-50:]:
             received = bytearray()
-            wait_until(lambda: received.extend(connection.recv(65_536)) or b"deadline_exceeded" in received, "the watch ends")
+            wait_until(
+                lambda: received.extend(connection.recv(65_536)) or b"deadline_exceeded" in received, "the watch ends"
+            )
 
     @needs_cost_counters
     def test_opening_delivery_and_heartbeats_stay_within_allocation_and_syscall_budget(self) -> None:
@@ -57,12 +65,18 @@ class Watchers(ProgramTest):
         with WatchClients(cluster, 1, connections=len(members)) as clients:
             opening = cost_per_watch(lambda: clients.open(members))
             # Take the cheapest of ten sends, because a heartbeat during a send adds to the measured cost.
-            delivery = min(cost_per_watch(lambda: (clients.send(members[0].destination, 1), clients.wait())) for _ in range(10))
+            delivery = min(
+                cost_per_watch(lambda: (clients.send(members[0].destination, 1), clients.wait())) for _ in range(10)
+            )
         with WatchClients(cluster, 1, connections=len(members) // 10) as clients:
             clients.open(members)
             heartbeat = min(cost_per_watch(lambda: clients.wait(heartbeats=len(members))) for _ in range(2))
-        print("allocations and socket calls per watch: opening {:.1f}, {:.1f}; one event {:.1f}, {:.1f}; "
-              "one heartbeat with ten watches on a connection {:.1f}, {:.2f}".format(*opening[:2], *delivery[:2], *heartbeat[:2]))
+        print(
+            "allocations and socket calls per watch: opening {:.1f}, {:.1f}; one event {:.1f}, {:.1f}; "
+            "one heartbeat with ten watches on a connection {:.1f}, {:.2f}".format(
+                *opening[:2], *delivery[:2], *heartbeat[:2]
+            )
+        )
         self.assertLess(opening.allocations, 138)
         self.assertLess(opening.socket_calls, 6)
         self.assertLess(delivery.allocations, 5.5)

@@ -10,6 +10,7 @@ from unittest import mock
 
 class Cost(NamedTuple):
     """The counters of tests/process/support/cost_counters.h, in the same order."""
+
     allocations: float
     socket_calls: float
     file_calls: float
@@ -32,7 +33,9 @@ class CostCounters:
     @contextlib.contextmanager
     def attach_to_new_processes(self) -> Iterator[None]:
         """Every process that starts within the block adds to these counters until it exits."""
-        with mock.patch.dict(os.environ, LD_PRELOAD=str(counting_library(self.build)), PARLEY_TEST_COST_PAGE=str(self.file)):
+        with mock.patch.dict(
+            os.environ, LD_PRELOAD=str(counting_library(self.build)), PARLEY_TEST_COST_PAGE=str(self.file)
+        ):
             yield
 
     def total(self) -> Cost:

@@ -12,6 +12,7 @@ class DelayedLink(socketserver.ThreadingTCPServer):
     """Forwards connections to `target_port` until the end of a `with` block. The bytes for the target arrive `delay_s`
     late, and its responses are not delayed. The link neither limits the speed nor imitates TCP's congestion control.
     """
+
     daemon_threads = True
 
     def __init__(self, target_port: int, delay_s: float) -> None:

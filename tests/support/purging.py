@@ -41,13 +41,17 @@ class SkippingClock(contextlib.ExitStack):
 
     def advance(self, cluster: Cluster, hours: float) -> None:
         """Lets the running nodes apply all writes so far, skips `hours`, and waits until the nodes are ready again."""
+
         def applied() -> list[float]:
             return [cluster.metric(node, "parley_applied_index") for node in cluster.running]
 
         newest = max(applied())
         wait_until(lambda: min(applied()) >= newest, "all nodes have applied all writes")
         # Only a leader adds the skipped hours to the cluster's time.
-        wait_until(lambda: any(cluster.metric(node, "parley_leader_id") == node for node in cluster.running), "a node is the leader")
+        wait_until(
+            lambda: any(cluster.metric(node, "parley_leader_id") == node for node in cluster.running),
+            "a node is the leader",
+        )
         self.skipped_ms.value += round(hours * 3_600_000)
         wait_until(lambda: all(map(cluster.is_ready, cluster.running)), "all nodes are ready after the skip")
 
@@ -83,7 +87,9 @@ def wait_until_purged(cluster: Cluster, *texts: str, timeout_s: float = TIMEOUT_
     """Waits until no file of a running node holds any of `texts`."""
     try:
         # Search twice, because a checkpoint can move a text into a file that the first search has already read.
-        wait_until(lambda: not any(files_containing(cluster, *texts) for _ in range(2)), "the texts are purged", timeout_s)
+        wait_until(
+            lambda: not any(files_containing(cluster, *texts) for _ in range(2)), "the texts are purged", timeout_s
+        )
     except AssertionError as failure:
         failure.add_note(str({text: files_containing(cluster, text) for text in texts}))
         raise

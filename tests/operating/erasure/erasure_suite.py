@@ -40,7 +40,10 @@ class Erasure(CliTest):
         sent = self.json_rows(user, "send", "--file", f"c{name}", place, f"a{first}")[-1]
         self.run_as(user, "edit", sent["message"]["id"], f"b{edited}")
         for node in self.nodes.ids:
-            wait_until(lambda: self.read(user, "MessageService/SearchMessages", node, query=f"b{edited}")["hits"], "the message is indexed")
+            wait_until(
+                lambda: self.read(user, "MessageService/SearchMessages", node, query=f"b{edited}")["hits"],
+                "the message is indexed",
+            )
         return texts
 
     def pass_hours(self, hours: float) -> None:
@@ -61,7 +64,11 @@ class Erasure(CliTest):
         kept += self.post("cy", "ann", "anonymous")
         self.run_as("bob", "me", "--name", "shownname", "--about", "abouttext")
         self.admin("rename firstlogin secondlogin")
-        gone += self.post("bob", "#general", "public") + self.post("bob", "ann", "direct") + self.post("ann", "#doomedroom", "room")
+        gone += (
+            self.post("bob", "#general", "public")
+            + self.post("bob", "ann", "direct")
+            + self.post("ann", "#doomedroom", "room")
+        )
         gone += ["firstlogin", "secondlogin", "thirdlogin", "shownname", "abouttext", "doomedroom"]
         self.assertEqual([text for text in gone if not files_containing(self.nodes, text)], [])
 
@@ -70,7 +77,9 @@ class Erasure(CliTest):
         self.nodes.kill_node(leader)
         self.nodes.start_node(leader)
         self.admin("delete-room doomedroom --yes")
-        self.run_as("nobody", "admin", "erase", "thirdlogin", "--keep-messages", "--yes", "--data", self.nodes.data_folder(2))
+        self.run_as(
+            "nobody", "admin", "erase", "thirdlogin", "--keep-messages", "--yes", "--data", self.nodes.data_folder(2)
+        )
         self.pass_hours(5)
         wait_until(lambda: not any(has_message_row(self.nodes, text) for text in gone), "the messages are erased")
         self.pass_hours(1)
@@ -81,16 +90,25 @@ class Erasure(CliTest):
         self.assertEqual([text for text in kept if not files_containing(self.nodes, text)], [])
         self.assertRegex(self.run_as("ann", "inbox"), r"erased-\d+ -> ann.*anonymousedited")
         self.assertRegex(self.admin("deleted-accounts"), r"erased with messages\n.*erased, messages kept\n$")
-        self.assertRegex(self.admin("audit --admins"), r"\(operator\) +erased account: erased-.*\n.*deleted room.*\n"
-                         r".*erased account and messages.*\n.*renamed account.*\n.*set retention: #brief \(days: 1\)")
+        self.assertRegex(
+            self.admin("audit --admins"),
+            r"\(operator\) +erased account: erased-.*\n.*deleted room.*\n"
+            r".*erased account and messages.*\n.*renamed account.*\n.*set retention: #brief \(days: 1\)",
+        )
 
     def answer_on_terminal(self, words: str, answer: str) -> int:
         keyboard, terminal = os.openpty()
         self.addCleanup(os.close, keyboard)
         self.addCleanup(os.close, terminal)
         os.write(keyboard, answer.encode() + b"\n")
-        done = subprocess.run([*self.cli_command("ann"), "admin", *words.split()], stdin=terminal, capture_output=True, text=True,
-                              env=os.environ | {"XDG_CONFIG_HOME": str(self.folder)}, timeout=TIMEOUT_S)
+        done = subprocess.run(
+            [*self.cli_command("ann"), "admin", *words.split()],
+            stdin=terminal,
+            capture_output=True,
+            text=True,
+            env=os.environ | {"XDG_CONFIG_HOME": str(self.folder)},
+            timeout=TIMEOUT_S,
+        )
         self.assertIn("cannot be undone", done.stderr)
         return done.returncode
 
@@ -101,21 +119,36 @@ class Erasure(CliTest):
             self.assertIn("Only an admin", self.run_as("bob", "admin", *words.split(), "--yes", code=1))
         for words in ("erase firstlogin", "delete-room", "retention 0", "retention 36501", "retention default"):
             self.admin(words + " --yes", code=2)
-        for method, fields in (("SetRetention", {}), ("SetRetention", {"days": 36501}), ("DeleteRoom", {}),
-                               ("DeleteRoom", {"roomId": str(2**64 - 1)}), ("RenameAccount", {"name": "ann", "newName": "a b"})):
-            self.assertRaisesRegex(Refused, "invalid_argument", write, self.nodes, f"AdminService/{method}", self.token("ann"), **fields)
+        for method, fields in (
+            ("SetRetention", {}),
+            ("SetRetention", {"days": 36501}),
+            ("DeleteRoom", {}),
+            ("DeleteRoom", {"roomId": str(2**64 - 1)}),
+            ("RenameAccount", {"name": "ann", "newName": "a b"}),
+        ):
+            self.assertRaisesRegex(
+                Refused, "invalid_argument", write, self.nodes, f"AdminService/{method}", self.token("ann"), **fields
+            )
         self.assertEqual(self.admin("audit --admins"), "")
 
         self.assertEqual(self.answer_on_terminal("retention 7", "yes"), 0)
         self.assertEqual(self.read("bob", "RoomService/GetRoom", name="general")["retentionDays"], 7)
         self.admin("retention forever --room general")
-        self.assertEqual(self.admin("retention"), "the chat keeps messages for 7 days\n#general keeps messages forever\n")
+        self.assertEqual(
+            self.admin("retention"), "the chat keeps messages for 7 days\n#general keeps messages forever\n"
+        )
         self.assertIn("more than 7 days old", self.admin("retention default --room general", code=2))
 
     def deletions_before_last_message(self, *options: str) -> list[Any]:
         command = ["timeout", str(TIMEOUT_S), *self.cli_command("ann"), "--json", "watch", "--after", "1", *options]
-        watch = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                                                   env=os.environ | {"XDG_CONFIG_HOME": str(self.folder)}))
+        watch = self.enterContext(
+            subprocess.Popen(
+                command,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.DEVNULL,
+                env=os.environ | {"XDG_CONFIG_HOME": str(self.folder)},
+            )
+        )
         self.addCleanup(watch.terminate)
         found = []
         for event in map(json.loads, watch.stdout):
@@ -126,7 +159,9 @@ class Erasure(CliTest):
         self.fail("the watch has ended")
 
     def test_only_a_watch_of_all_events_reports_erasures_in_rooms(self) -> None:
-        direct, public = (self.json_rows("bob", "send", place, "secret")[0]["message"]["id"] for place in ("ann", "#general"))
+        direct, public = (
+            self.json_rows("bob", "send", place, "secret")[0]["message"]["id"] for place in ("ann", "#general")
+        )
         self.admin("erase firstlogin --with-messages --yes")
         wait_until(lambda: "in progress" not in self.admin("deleted-accounts"), "the erasure has finished")
         self.run_as("ann", "send", "ann", "last")
@@ -140,8 +175,10 @@ class Erasure(CliTest):
 
         self.run_as("cy", "register", name)
         existing_id = self.read("cy", "AccountService/GetAccount", name=name)["account"]["id"]
-        self.assertRegex(self.admin(f"erase {name.upper()} --with-messages --yes", code=2),
-                         f"--account-id {erased_id} for the erased account, or --account-id {existing_id} for the existing one")
+        self.assertRegex(
+            self.admin(f"erase {name.upper()} --with-messages --yes", code=2),
+            f"--account-id {erased_id} for the erased account, or --account-id {existing_id} for the existing one",
+        )
         self.assertEqual(len(self.admin("deleted-accounts").splitlines()), 1)
         self.admin(f"erase {name} --account-id {existing_id} --with-messages --yes")
         self.assertIn(f"erased-{existing_id}", self.admin("deleted-accounts"))

@@ -5,7 +5,19 @@ import json
 import subprocess
 import unittest
 
-from fixtures import BUILD, PASSWORD, TIMEOUT_S, Cluster, ProgramTest, inbox, register, retry_while_unavailable, send, wait_until, write
+from fixtures import (
+    BUILD,
+    PASSWORD,
+    TIMEOUT_S,
+    Cluster,
+    ProgramTest,
+    inbox,
+    register,
+    retry_while_unavailable,
+    send,
+    wait_until,
+    write,
+)
 from purging import SkippingClock, files_containing, has_message_row, wait_until_purged
 
 
@@ -18,11 +30,19 @@ class Purging(ProgramTest):
         return cluster
 
     def send_note(self, cluster: Cluster, body: str, **fields: object) -> str:
-        return str(write(cluster, "MessageService/SendMessage", self.ann, recipient="ann", body=body, **fields)["message"]["id"])
+        return str(
+            write(cluster, "MessageService/SendMessage", self.ann, recipient="ann", body=body, **fields)["message"][
+                "id"
+            ]
+        )
 
     def send_file(self, cluster: Cluster, name: str, content: bytes) -> str:
         file = write(cluster, "FileService/CreateFile", self.ann, name=name, sizeBytes=len(content))["fileId"]
-        retry_while_unavailable(lambda: cluster.call("FileService/WriteFile", self.ann, fileId=file, data=base64.b64encode(content).decode()))
+        retry_while_unavailable(
+            lambda: cluster.call(
+                "FileService/WriteFile", self.ann, fileId=file, data=base64.b64encode(content).decode()
+            )
+        )
         self.send_note(cluster, "a file", fileIds=[file])
         return str(file)
 
@@ -35,9 +55,14 @@ class Purging(ProgramTest):
         message = self.send_note(cluster, "1wasretracted")
         file = self.send_file(cluster, "2namedfile", b"bytesoffile")
         secrets = ("todeleted", "wasretracted", "namedfile", "bytesoffile")
-        for place in (f"n{node}/{name}" for node in cluster.ids for name in ("log/", "state.db", "search.db", "blobs/")):
+        for place in (
+            f"n{node}/{name}" for node in cluster.ids for name in ("log/", "state.db", "search.db", "blobs/")
+        ):
             for secret in secrets[3:] if "blobs" in place else secrets[:3]:
-                wait_until(lambda: any(path.startswith(place) for path in files_containing(cluster, secret)), f"{place} holds {secret}")
+                wait_until(
+                    lambda: any(path.startswith(place) for path in files_containing(cluster, secret)),
+                    f"{place} holds {secret}",
+                )
 
         cluster.kill_node(3)
         write(cluster, "MessageService/RetractMessage", self.ann, messageId=message)
@@ -60,8 +85,12 @@ class Purging(ProgramTest):
         self.send_note(cluster, "kept")
         write(cluster, "MessageService/RetractMessage", self.ann, messageId=self.send_note(cluster, "wasretracted"))
         self.clock.advance(cluster, 3)
-        wait_until(lambda: any(cluster.data_folder(1).glob("log/*04.log")), "the log has moved on to its second segment")
-        self.assertIn(f"n1/log/{1:020}.log", files_containing(cluster, "wasretracted"), "recent entries stay in the log")
+        wait_until(
+            lambda: any(cluster.data_folder(1).glob("log/*04.log")), "the log has moved on to its second segment"
+        )
+        self.assertIn(
+            f"n1/log/{1:020}.log", files_containing(cluster, "wasretracted"), "recent entries stay in the log"
+        )
         cluster.kill_node(1)
         cluster.start_node(1)
         self.clock.advance(cluster, 3)
@@ -80,8 +109,12 @@ class Purging(ProgramTest):
             """Returns the node and the file names of each finding about copies. The list is empty unless the doctor
             exits with 0, because a copy must be a warning and not a failure.
             """
-            done = subprocess.run([BUILD / "parley", "--json", "cluster", "doctor", "--data", cluster.data_folder(1)],
-                                  capture_output=True, text=True, timeout=TIMEOUT_S)
+            done = subprocess.run(
+                [BUILD / "parley", "--json", "cluster", "doctor", "--data", cluster.data_folder(1)],
+                capture_output=True,
+                text=True,
+                timeout=TIMEOUT_S,
+            )
             findings = map(json.loads, done.stdout.splitlines() if done.returncode == 0 else [])
             return [(each["what"][:6], each["what"].split(": ")[1]) for each in findings if each["subject"] == "copies"]
 

@@ -13,6 +13,7 @@ class FileStoreTest(ProgramTest):
     """A subclass sets `store_flags` to the flags that name the store. `files` holds the contents of all uploaded files
     by their ids.
     """
+
     store_flags: list[str]
 
     def start_cluster(self, count: int) -> None:
@@ -29,19 +30,30 @@ class FileStoreTest(ProgramTest):
         return retry_while_unavailable(lambda: self.nodes.call(method, self.token, node or self.any_node(), **fields))
 
     def create_file(self, size: int) -> str:
-        return str(self.call("FileService/CreateFile", requestId=request_id(), name="file.bin", sizeBytes=size)["fileId"])
+        return str(
+            self.call("FileService/CreateFile", requestId=request_id(), name="file.bin", sizeBytes=size)["fileId"]
+        )
 
     def upload(self, size: int, node: int = 0) -> str:
         """Uploads random bytes, and returns the id of the file."""
         file, contents = self.create_file(size), random.randbytes(size)
         for offset in range(0, size, CHUNK_BYTES):
-            self.call("FileService/WriteFile", node, fileId=file, offsetBytes=offset, data=base64.b64encode(contents[offset:offset + CHUNK_BYTES]).decode())
+            self.call(
+                "FileService/WriteFile",
+                node,
+                fileId=file,
+                offsetBytes=offset,
+                data=base64.b64encode(contents[offset : offset + CHUNK_BYTES]).decode(),
+            )
         self.files[file] = contents
         return file
 
     def assert_files_open(self, node: int = 0, files: Iterable[str] | None = None) -> None:
         for file in list(self.files) if files is None else files:
-            chunks = [self.call("FileService/ReadFile", node, fileId=file, offsetBytes=offset)["data"] for offset in range(0, len(self.files[file]), CHUNK_BYTES)]
+            chunks = [
+                self.call("FileService/ReadFile", node, fileId=file, offsetBytes=offset)["data"]
+                for offset in range(0, len(self.files[file]), CHUNK_BYTES)
+            ]
             self.assertTrue(b"".join(map(base64.b64decode, chunks)) == self.files[file], f"file {file} differs")
 
     def chunk_count(self) -> int:
@@ -61,7 +73,9 @@ class FileStoreTest(ProgramTest):
             self.restart(node, *self.store_flags, "--keep-files", place)
 
     def cluster_command(self, *arguments: object, code: int | None = 0) -> str:
-        return self.parley("--timeout", 60, "cluster", *arguments, "--data", self.nodes.data_folder(min(self.nodes.running)), code=code)
+        return self.parley(
+            "--timeout", 60, "cluster", *arguments, "--data", self.nodes.data_folder(min(self.nodes.running)), code=code
+        )
 
     def wait_for_status(self, text: str) -> None:
         wait_until(lambda: text in self.cluster_command("file-store", code=None), f"the status says: {text}")

@@ -17,8 +17,14 @@ class FileStoreSuite(FileStoreTest):
         super().setUp()
         self.s3 = self.enterContext(MockS3())
         (self.folder / "credentials").write_text("id:secret\n")
-        self.store_flags = ["--file-store", "s3://bucket/chat", "--s3-endpoint", f"http://127.0.0.1:{self.s3.server_address[1]}",
-                            "--s3-credentials-file", str(self.folder / "credentials")]
+        self.store_flags = [
+            "--file-store",
+            "s3://bucket/chat",
+            "--s3-endpoint",
+            f"http://127.0.0.1:{self.s3.server_address[1]}",
+            "--s3-credentials-file",
+            str(self.folder / "credentials"),
+        ]
 
     def start_with_files(self, nodes: int) -> None:
         self.start_cluster(nodes)
@@ -83,13 +89,19 @@ class FileStoreSuite(FileStoreTest):
 
         def wait_until_waiting_prints(text: str) -> None:
             arguments = ["--timeout", 1, "cluster", "file-store", "--wait", "--data", self.nodes.data_folder(2)]
-            wait_until(lambda: re.search(f"^waiting: .*{text}", self.parley(*arguments, code=3), re.MULTILINE), f"--wait prints: {text}")
+            wait_until(
+                lambda: re.search(f"^waiting: .*{text}", self.parley(*arguments, code=3), re.MULTILINE),
+                f"--wait prints: {text}",
+            )
 
         # Only node 1 gets the settings for the file store, so the move to the store waits for node 2. Node 2 must
         # report that move although it lacks the settings.
         self.ask_for("store", 1)
-        wait_until(lambda: "waits for node 2" in self.parley("cluster", "file-store", "--data", self.nodes.data_folder(2), code=None),
-                   "node 2 reports the move")
+        wait_until(
+            lambda: "waits for node 2"
+            in self.parley("cluster", "file-store", "--data", self.nodes.data_folder(2), code=None),
+            "node 2 reports the move",
+        )
         wait_until_waiting_prints("waits for node 2")
 
         self.restart(2, *(flag.replace("bucket/chat", "bucket/typo") for flag in self.store_flags))
@@ -99,7 +111,16 @@ class FileStoreSuite(FileStoreTest):
         self.start_cluster(1)
         self.s3.is_down = True
         self.ask_for("store")
-        command = [BUILD / "parley", "--timeout", str(TIMEOUT_S), "cluster", "file-store", "--wait", "--data", self.nodes.data_folder(1)]
+        command = [
+            BUILD / "parley",
+            "--timeout",
+            str(TIMEOUT_S),
+            "cluster",
+            "file-store",
+            "--wait",
+            "--data",
+            self.nodes.data_folder(1),
+        ]
         with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as waiting:
             self.assertTrue(any("waiting: " in line for line in waiting.stderr))
             self.nodes.kill_node(1)
@@ -112,11 +133,16 @@ class FileStoreSuite(FileStoreTest):
         self.s3.is_down = True
         self.ask_for("store")  # The node becomes ready without the store.
         self.call("MessageService/SendMessage", requestId=request_id(), recipient="ann", body="still here")
-        for error in (self.refusal("FileService/WriteFile", 1, fileId=self.create_file(3), data="AAAA"),
-                      self.refusal("FileService/ReadFile", 1, fileId=next(iter(self.files)))):
+        for error in (
+            self.refusal("FileService/WriteFile", 1, fileId=self.create_file(3), data="AAAA"),
+            self.refusal("FileService/ReadFile", 1, fileId=next(iter(self.files))),
+        ):
             self.assertIn("The server that stores files is not available. You can still send messages.", error)
             self.assertNotIn("127.0.0.1", error)
-        wait_until(lambda: "node 1 cannot use the file store" in self.cluster_command("doctor", code=None), "doctor reports the store")
+        wait_until(
+            lambda: "node 1 cannot use the file store" in self.cluster_command("doctor", code=None),
+            "doctor reports the store",
+        )
         self.assertEqual(self.nodes.metric(1, "parley_file_store_failing"), 1)
         self.assertIn("The files cannot be verified", self.cluster_command("verify", code=3))
         self.s3.is_down = False
@@ -128,13 +154,20 @@ class FileStoreSuite(FileStoreTest):
         self.move_to_store()
         self.assertRegex(self.cluster_command("verify"), rf"{self.chunk_count()}  complete")
         damaged, lost = list(self.files)[1:3]
-        keys = {file: next(key for key in self.s3.chunks() if hashlib.blake2b(self.files[file], digest_size=32).hexdigest() in key) for file in (damaged, lost)}
+        keys = {
+            file: next(
+                key for key in self.s3.chunks() if hashlib.blake2b(self.files[file], digest_size=32).hexdigest() in key
+            )
+            for file in (damaged, lost)
+        }
         self.s3.objects[keys[damaged]] = os.urandom(2_000)
         del self.s3.objects[keys[lost]]
         self.assertIn("data_loss", self.refusal("FileService/ReadFile", 1, fileId=damaged))
         self.assertIn(f"file {lost} of ann", self.cluster_command("verify", code=1))
         self.call("MessageService/SendMessage", requestId=request_id(), recipient="ann", fileIds=[damaged])
-        self.assertRegex(self.cluster_command("export", "exported", code=1), rf"lacks 1 of the uploaded files: .*\b{damaged}\b")
+        self.assertRegex(
+            self.cluster_command("export", "exported", code=1), rf"lacks 1 of the uploaded files: .*\b{damaged}\b"
+        )
 
     def test_restored_and_recovered_clusters_leave_the_objects_of_the_original_alone(self) -> None:
         self.start_with_files(1)
@@ -204,7 +237,10 @@ class FileStoreSuite(FileStoreTest):
         file = self.create_file(3)
         with ThreadPoolExecutor(capacity + 1) as pool:
             with self.s3.lock:  # While the test holds this lock, the store responds to no request.
-                writes = [pool.submit(self.nodes.call, "FileService/WriteFile", self.token, 1, fileId=file, data="AAAA") for _ in range(capacity + 1)]
+                writes = [
+                    pool.submit(self.nodes.call, "FileService/WriteFile", self.token, 1, fileId=file, data="AAAA")
+                    for _ in range(capacity + 1)
+                ]
                 self.assertIn("This node is too busy", str(next(as_completed(writes, TIMEOUT_S)).exception()))
             # More than one upload may be refused, because the queue can fill before every worker has taken an upload
             # from it.
@@ -213,11 +249,13 @@ class FileStoreSuite(FileStoreTest):
         self.assert_files_open()
 
     def test_wrong_settings_are_explained(self) -> None:
-        for flags, error in ((["--keep-files", "store"], "--keep-files: requires file-store"),
-                             (["--file-store", "/var/files"], "--file-store: expected s3://BUCKET"),
-                             ([*self.store_flags, "--keep-files", "s3"], "expected store or nodes"),
-                             ([*self.store_flags, "--file-cache", "much"], "is not a size"),
-                             ([*self.store_flags, "--backup-to", "s3://bucket"], "must not be inside backup-to")):
+        for flags, error in (
+            (["--keep-files", "store"], "--keep-files: requires file-store"),
+            (["--file-store", "/var/files"], "--file-store: expected s3://BUCKET"),
+            ([*self.store_flags, "--keep-files", "s3"], "expected store or nodes"),
+            ([*self.store_flags, "--file-cache", "much"], "is not a size"),
+            ([*self.store_flags, "--backup-to", "s3://bucket"], "must not be inside backup-to"),
+        ):
             self.assertIn(error, self.command(BUILD / "parleyd", "--data", "unused", *flags, code=2))
 
 

@@ -10,6 +10,7 @@ from fixtures import free_port
 
 class MockS3(http.server.ThreadingHTTPServer):
     """`objects` maps keys to contents. While `is_down` is set, every request gets the status 503."""
+
     daemon_threads = True
     request_queue_size = 64
 
@@ -58,7 +59,11 @@ class S3Request(http.server.BaseHTTPRequestHandler):
             return 503, b"<Error><Code>ServiceUnavailable</Code><Message>Down for a test</Message></Error>"
         if url.query:
             prefix = parse_qs(url.query)["prefix"][0]
-            listed = "".join(f"<Contents><Key>{name}</Key><Size>{len(value)}</Size></Contents>" for name, value in objects.items() if name.startswith(prefix))
+            listed = "".join(
+                f"<Contents><Key>{name}</Key><Size>{len(value)}</Size></Contents>"
+                for name, value in objects.items()
+                if name.startswith(prefix)
+            )
             return 200, f"<ListBucketResult>{listed}<IsTruncated>false</IsTruncated></ListBucketResult>".encode()
         if self.command == "PUT":
             objects[key] = body

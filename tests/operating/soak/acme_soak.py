@@ -124,7 +124,10 @@ class AcmeSoak(AcmeTest):
         self.nodes.operate(1, "StartCaRotation")
         self.wait_for_certificate(2)
         old, new = self.pebble.issued()
-        wait_until(lambda: self.pebble.is_revoked(old) and "account" in accepted, "the revocation, and the account's deactivation")
+        wait_until(
+            lambda: self.pebble.is_revoked(old) and "account" in accepted,
+            "the revocation, and the account's deactivation",
+        )
         self.assertFalse(self.pebble.is_revoked(new))
         self.assertEqual(accepted.count("new account"), 2)
 

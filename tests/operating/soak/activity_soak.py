@@ -40,27 +40,54 @@ class Activity(ProgramTest):
         """Returns the CPU time for each listed element, with `scale` times 200 users, 60 rooms and 20,000 messages."""
         node = self.cluster(1, f"scale-{scale}")
         reader, sender, *others = start_with_users(node, 200 * scale)
-        rooms = [create_room(node, f"room {number}", [sender, *(others if number == 0 else ())]) for number in range(60 * scale)]
+        rooms = [
+            create_room(node, f"room {number}", [sender, *(others if number == 0 else ())])
+            for number in range(60 * scale)
+        ]
         for room in rooms:
             write(node, "RoomService/JoinRoom", reader.token, roomId=room)
         for _ in range(20 * scale):
             # Every 20th message mentions the reader.
-            send_all(node, sender, [{"roomId": random.choice(rooms), "body": f"@{reader.name if at % 20 == 0 else 'nobody'} hello"} for at in range(1_000)])
+            send_all(
+                node,
+                sender,
+                [
+                    {"roomId": random.choice(rooms), "body": f"@{reader.name if at % 20 == 0 else 'nobody'} hello"}
+                    for at in range(1_000)
+                ],
+            )
         node.call("MessageService/SearchMessages", sender.token, query="hello")
 
         def activity() -> int:
             return len(node.call("ActivityService/ListActivity", reader.token, pageSize=50)["items"])
 
         def room_list() -> int:
-            return len(list(node.pages("RoomService/ListRooms", "rooms", reader.token, joinedOnly=True, hideThreadReplies=True, pageSize=500)))
-        costs = {name: min(cpu_ms(node, action, 30) for _ in range(7)) / action() for name, action in (("Activity", activity), ("room list", room_list))}
+            return len(
+                list(
+                    node.pages(
+                        "RoomService/ListRooms",
+                        "rooms",
+                        reader.token,
+                        joinedOnly=True,
+                        hideThreadReplies=True,
+                        pageSize=500,
+                    )
+                )
+            )
+
+        costs = {
+            name: min(cpu_ms(node, action, 30) for _ in range(7)) / action()
+            for name, action in (("Activity", activity), ("room list", room_list))
+        }
         node.stop()
         return costs
 
     def test_cost_of_lists(self) -> None:
         usual, large = self.measure_lists(1), self.measure_lists(10)
         for name in usual:
-            print(f"\n{name}: {1_000 * usual[name]:.0f} µs of CPU for each element shown, and {large[name] / usual[name]:.2f} times that at ten times the size")
+            print(
+                f"\n{name}: {1_000 * usual[name]:.0f} µs of CPU for each element shown, and {large[name] / usual[name]:.2f} times that at ten times the size"
+            )
 
     def test_cost_of_a_thread_reply(self) -> None:
         node = self.cluster(1)
@@ -71,12 +98,23 @@ class Activity(ProgramTest):
             write(node, "ActivityService/FollowThread", follower.token, threadId=thread)
 
         def cost_ms(**fields: str) -> float:
-            return cpu_ms(node, lambda: write(node, "MessageService/SendMessage", sender.token, roomId=room, body="x" * 200, **fields), 1_000)
+            return cpu_ms(
+                node,
+                lambda: write(node, "MessageService/SendMessage", sender.token, roomId=room, body="x" * 200, **fields),
+                1_000,
+            )
+
         ratios = [cost_ms(threadId=thread) / cost_ms() for _ in range(7)]
-        print(f"\nCPU of a reply in a thread with 300 followers: {statistics.median(ratios):.2f} of a send ({min(ratios):.2f} to {max(ratios):.2f})")
+        print(
+            f"\nCPU of a reply in a thread with 300 followers: {statistics.median(ratios):.2f} of a send ({min(ratios):.2f} to {max(ratios):.2f})"
+        )
 
 
-PARTS = {"counts": Activity.test_counts_equal_the_model, "lists": Activity.test_cost_of_lists, "replies": Activity.test_cost_of_a_thread_reply}
+PARTS = {
+    "counts": Activity.test_counts_equal_the_model,
+    "lists": Activity.test_cost_of_lists,
+    "replies": Activity.test_cost_of_a_thread_reply,
+}
 
 if __name__ == "__main__":
     if not set(sys.argv[1:]) <= set(PARTS):

@@ -20,8 +20,10 @@ ALERTS_PER_BATCH = 10
 class Alerts(HookTest):
     def wait_for_alerts(self, fired: list[str]) -> int:
         """Waits until all alerts are in the room. Returns the number of repeated posts."""
+
         def missing() -> set[str]:
             return set(fired) - set(self.posted_alerts())
+
         try:
             wait_until(lambda: not missing(), "all alerts arrive", 300)
         except AssertionError as failure:
@@ -41,6 +43,7 @@ class Alerts(HookTest):
                 names = [f"Alert{len(fired) + number}" for number in range(ALERTS_PER_BATCH)]
                 sender.fire(*names)
                 fired.extend(names)
+
         for _ in range(KILLS):
             leader = wait_until(self.nodes.leader, "all nodes follow one leader")
             fire_batches()
@@ -48,7 +51,9 @@ class Alerts(HookTest):
             fire_batches()
             self.nodes.start_node(leader)
         repeated = self.wait_for_alerts(fired)
-        print(f"\n{len(fired):,} alerts while the leader was killed {KILLS} times: none missing, {repeated} posted again")
+        print(
+            f"\n{len(fired):,} alerts while the leader was killed {KILLS} times: none missing, {repeated} posted again"
+        )
 
     def measure_storm(self, count: int, limit: str) -> None:
         fired = [f"Alert{number}" for number in range(count)]
@@ -56,7 +61,9 @@ class Alerts(HookTest):
         started = time.monotonic()
         sender.fire(*fired)
         repeated = self.wait_for_alerts(fired)
-        print(f"\n{count:,} alerts at once, with {limit}: all arrived within {time.monotonic() - started:.1f} s, {repeated} posted again")
+        print(
+            f"\n{count:,} alerts at once, with {limit}: all arrived within {time.monotonic() - started:.1f} s, {repeated} posted again"
+        )
 
     def test_storm_arrives_under_the_default_rate_limit(self) -> None:
         self.start_chat(3)

@@ -12,8 +12,10 @@ SENDERS = 15
 class CaRotationSoak(RotationTest):
     def measure(self, nodes: int) -> None:
         cluster, load = self.rotate_under_load(nodes, SENDERS, interval_s=0.005, rotations=ROTATIONS)
-        print(f"\n{nodes} nodes, {SENDERS} senders, {ROTATIONS} rotations: {len(load.acknowledged):,} messages, none lost; "
-              f"{load.retries} retries; longest pause {load.longest_pause_s * 1000:.0f} ms")
+        print(
+            f"\n{nodes} nodes, {SENDERS} senders, {ROTATIONS} rotations: {len(load.acknowledged):,} messages, none lost; "
+            f"{load.retries} retries; longest pause {load.longest_pause_s * 1000:.0f} ms"
+        )
         self.assertLess(load.longest_pause_s, 1)
         for node in cluster.ids:
             self.assertNotRegex(cluster.log_file(node).read_text(), r"connection to node \d+ lost")

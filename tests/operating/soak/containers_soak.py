@@ -32,11 +32,15 @@ class Containers(ProgramTest):
         # These settings let the test itself run in a container. By default, podman asks for a million file descriptors,
         # and uses the runtime crun, which needs cgroups version 2. The container around the test may provide neither.
         settings = self.folder / "containers.conf"
-        settings.write_text('[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n[engine]\nruntime = "runc"\n')
+        settings.write_text(
+            '[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n[engine]\nruntime = "runc"\n'
+        )
         self.enterContext(mock.patch.dict(os.environ, CONTAINERS_CONF=str(settings)))
         self.image = sys.argv[1] if sys.argv[1:] else "parley-test"
         if not sys.argv[1:]:
-            subprocess.run([self.image if word == "parley" else word for word in BUILD_IMAGE.split()], cwd=ROOT, check=True)
+            subprocess.run(
+                [self.image if word == "parley" else word for word in BUILD_IMAGE.split()], cwd=ROOT, check=True
+            )
         namespace = self.enterContext(Namespace("containers"))
         namespace.ip("link set lo up")
         self.in_namespace = ["nsenter", f"--net=/run/netns/{namespace.name}"]
@@ -56,11 +60,24 @@ class Containers(ProgramTest):
 
     def call(self, node: int, method: str, token: str = "", **fields: Any) -> Any:
         """Calls the method on the node's published port, and retries until the node responds."""
+
         def attempt() -> Any:
             with contextlib.suppress(ValueError):
-                return json.loads(self.command(*self.in_namespace, "curl", "-fs", "--noproxy", "*", "--json", json.dumps(fields),
-                                               *(["--oauth2-bearer", token] if token else []),
-                                               f"http://localhost:{8079 + node}/parley.v1.{method}", code=None))
+                return json.loads(
+                    self.command(
+                        *self.in_namespace,
+                        "curl",
+                        "-fs",
+                        "--noproxy",
+                        "*",
+                        "--json",
+                        json.dumps(fields),
+                        *(["--oauth2-bearer", token] if token else []),
+                        f"http://localhost:{8079 + node}/parley.v1.{method}",
+                        code=None,
+                    )
+                )
+
         return wait_until(attempt, f"node {node} answers {method}")
 
     def test_chat_survives_two_killed_containers_and_recreating_all(self) -> None:
@@ -69,7 +86,9 @@ class Containers(ProgramTest):
 
         self.prepare_compose()
         self.compose(COMPOSE_UP)
-        token = self.call(1, "AccountService/CreateAccount", name="ann", password=PASSWORD, requestId=request_id())["token"]
+        token = self.call(1, "AccountService/CreateAccount", name="ann", password=PASSWORD, requestId=request_id())[
+            "token"
+        ]
         for node in NODES:
             send(node, f"at {node}")
         self.command(*self.in_namespace, "podman", "kill", f"{PROJECT}_node1_1", f"{PROJECT}_node2_1")
@@ -77,11 +96,15 @@ class Containers(ProgramTest):
         self.compose(COMPOSE_DOWN)
         self.compose(COMPOSE_UP)
         for node in NODES:
-            self.assertEqual([each["body"] for each in self.call(node, "MessageService/ListMessages", token)["messages"]],
-                             [*(f"at {number}" for number in NODES), "without two"])
+            self.assertEqual(
+                [each["body"] for each in self.call(node, "MessageService/ListMessages", token)["messages"]],
+                [*(f"at {number}" for number in NODES), "without two"],
+            )
         doctor = ("podman", "exec", f"{PROJECT}_node1_1", "parley", "cluster", "doctor", "--data", "/var/lib/parley")
-        wait_until(lambda: self.run_program(*doctor).returncode == 0 and "5 of 5" in self.command(*doctor, code=None),
-                   "the doctor finds five working voters and no problem")
+        wait_until(
+            lambda: self.run_program(*doctor).returncode == 0 and "5 of 5" in self.command(*doctor, code=None),
+            "the doctor finds five working voters and no problem",
+        )
 
     def run_documented(self, script: str) -> str:
         """Runs a documented script with this test's own volumes, container and image, so that a real chat stays untouched."""
@@ -92,19 +115,46 @@ class Containers(ProgramTest):
 
     def call_one_server(self, method: str, token: str = "", **fields: Any) -> Any:
         """Calls the method over TLS at the chat's domain. Returns the response, which may be an error."""
-        return json.loads(self.command(
-            *self.in_namespace, "curl", "-s", "--noproxy", "*", "--cacert", "authority.crt", "--json", json.dumps(fields),
-            *(["--oauth2-bearer", token] if token else []),
-            "--resolve", "chat.example.org:443:127.0.0.1", f"https://chat.example.org/parley.v1.{method}"))
+        return json.loads(
+            self.command(
+                *self.in_namespace,
+                "curl",
+                "-s",
+                "--noproxy",
+                "*",
+                "--cacert",
+                "authority.crt",
+                "--json",
+                json.dumps(fields),
+                *(["--oauth2-bearer", token] if token else []),
+                "--resolve",
+                "chat.example.org:443:127.0.0.1",
+                f"https://chat.example.org/parley.v1.{method}",
+            )
+        )
 
     def test_one_server_requires_an_invitation_and_can_be_restored(self) -> None:
         def register(**fields: str) -> Any:
-            return self.call_one_server("AccountService/CreateAccount", name="ann", password=PASSWORD, requestId=request_id(), **fields)
+            return self.call_one_server(
+                "AccountService/CreateAccount", name="ann", password=PASSWORD, requestId=request_id(), **fields
+            )
 
         def send(body: str) -> None:
-            self.assertIn("position", self.call_one_server("MessageService/SendMessage", token, recipient="ann", body=body, requestId=request_id()))
+            self.assertIn(
+                "position",
+                self.call_one_server(
+                    "MessageService/SendMessage", token, recipient="ann", body=body, requestId=request_id()
+                ),
+            )
 
-        self.addCleanup(self.command, "podman", "volume", "rm", "--force", *(f"{PROJECT}-{name}" for name in ("data", "tls", "backups")))
+        self.addCleanup(
+            self.command,
+            "podman",
+            "volume",
+            "rm",
+            "--force",
+            *(f"{PROJECT}-{name}" for name in ("data", "tls", "backups")),
+        )
         self.addCleanup(self.command, *self.in_namespace, "podman", "rm", "--force", "--ignore", PROJECT)
         output = self.run_documented(RUN_ONE_SERVER)
         self.command("podman", "cp", f"{PROJECT}:/etc/parley/tls/authority.crt", "authority.crt")

@@ -27,16 +27,25 @@ def size_bytes(folder: Path, *patterns: str) -> int:
 
 def measure(folder: Path) -> dict[str, int]:
     """Returns the bytes of each part of a stopped node's data folder."""
-    bounded = {"log (bounded)": size_bytes(folder, "log/**/*"), "WAL of the state (bounded)": size_bytes(folder, "state.db-wal")}
+    bounded = {
+        "log (bounded)": size_bytes(folder, "log/**/*"),
+        "WAL of the state (bounded)": size_bytes(folder, "state.db-wal"),
+    }
     checksums = size_bytes(folder, "state.db-sums")
     with contextlib.closing(sqlite3.connect(folder / "state.db")) as db:
         tables = dict(db.execute("SELECT name, pgsize FROM dbstat WHERE aggregate = TRUE"))
-        state, = db.execute("SELECT page_count * page_size FROM pragma_page_count, pragma_page_size").fetchone()
+        (state,) = db.execute("SELECT page_count * page_size FROM pragma_page_count, pragma_page_size").fetchone()
     parts = {"message rows": tables["message"], "lane index": tables["message_by_lane"]}
-    parts["rest of the state, with free pages and checksums"] = state + checksums - sum(parts.values()) - tables["result"]
+    parts["rest of the state, with free pages and checksums"] = (
+        state + checksums - sum(parts.values()) - tables["result"]
+    )
     parts["search index"] = size_bytes(folder, "search.db*")
     total = sum(parts.values())
-    return parts | {TOTAL: total, "stored results": tables["result"], "total with stored results": total + tables["result"]} | bounded
+    return (
+        parts
+        | {TOTAL: total, "stored results": tables["result"], "total with stored results": total + tables["result"]}
+        | bounded
+    )
 
 
 def main() -> int:
@@ -54,9 +63,16 @@ def main() -> int:
     for name, size in parts.items():
         print(f"{name:50} {per_message[name]:6.1f} bytes per message {size / (1 << 20):9.1f} MiB")
     if arguments.json:
-        comparison = {"name": "Disk space per message, with its search index", "unit": "bytes", "values": [per_message[TOTAL]],
-                      "baseline": "the message's text", "baseline_values": [BODY_BYTES]}
-        arguments.json.write_text(json.dumps({"comparisons": [comparison], "bytes_per_message": per_message}, indent=1) + "\n")
+        comparison = {
+            "name": "Disk space per message, with its search index",
+            "unit": "bytes",
+            "values": [per_message[TOTAL]],
+            "baseline": "the message's text",
+            "baseline_values": [BODY_BYTES],
+        }
+        arguments.json.write_text(
+            json.dumps({"comparisons": [comparison], "bytes_per_message": per_message}, indent=1) + "\n"
+        )
     if per_message[TOTAL] > MAX_BYTES_PER_MESSAGE:
         print(f"FAILED: the {TOTAL} exceeds {MAX_BYTES_PER_MESSAGE} bytes per message")
         return 1

@@ -33,16 +33,23 @@ class Erasure(ProgramTest):
             latencies_ms.append(1_000 * (time.monotonic() - sent_at))
 
         def is_finished():
-            self.nodes.call("AccountService/GetRegistration", "", self.leader)  # A read makes the node commit its state.
-            return self.query("SELECT NOT EXISTS (SELECT 1 FROM task) AND "
-                              "NOT EXISTS (SELECT 1 FROM retention_clock WHERE next_pass_ms <= at_ms)")
+            self.nodes.call(
+                "AccountService/GetRegistration", "", self.leader
+            )  # A read makes the node commit its state.
+            return self.query(
+                "SELECT NOT EXISTS (SELECT 1 FROM task) AND "
+                "NOT EXISTS (SELECT 1 FROM retention_clock WHERE next_pass_ms <= at_ms)"
+            )
 
         started = time.monotonic()
         with sending_in_background(timed_send):
             self.parley("admin", "--data", self.data, *command.split(), "--yes")
             wait_until(lambda: latencies_ms and is_finished(), "the erasure has finished", 3_600)
-        print(f"  {command}: {time.monotonic() - started:.1f} s; another user's sends meanwhile: "
-              f"p99 {sorted(latencies_ms)[len(latencies_ms) * 99 // 100]:.0f} ms, slowest {max(latencies_ms):.0f} ms", flush=True)
+        print(
+            f"  {command}: {time.monotonic() - started:.1f} s; another user's sends meanwhile: "
+            f"p99 {sorted(latencies_ms)[len(latencies_ms) * 99 // 100]:.0f} ms, slowest {max(latencies_ms):.0f} ms",
+            flush=True,
+        )
         self.assertEqual(self.query("SELECT count(*) FROM message WHERE length(body) > 100"), remaining)
 
     def test_erasure_at_two_sizes(self):
@@ -53,8 +60,11 @@ class Erasure(ProgramTest):
             self.token = register(self.nodes)
             self.leader = wait_until(self.nodes.leader, "a leader")
             self.data = self.nodes.data_folder(self.leader)
-            subprocess.run([BUILD / "parley", "import", write_slack(self.folder / f"export-{count}", count), "--data", self.data],
-                           capture_output=True, check=True)
+            subprocess.run(
+                [BUILD / "parley", "import", write_slack(self.folder / f"export-{count}", count), "--data", self.data],
+                capture_output=True,
+                check=True,
+            )
             kept = [sum(user != USERS[0] for _, user, _ in generated_messages(room, count)) for room in ROOMS]
             self.measure(f"erase {USERS[0]} --with-messages", sum(kept))
             self.measure(f"delete-room {ROOMS[0]}", sum(kept[1:]))

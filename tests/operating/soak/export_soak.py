@@ -22,8 +22,13 @@ class LargeExport(ProgramTest):
     def run_measured(self, *arguments: str) -> tuple[dict, float, float]:
         """Runs parley, and returns its JSON output, its CPU time in seconds and its peak memory in MiB."""
         # The peak memory of a direct child would include this process's own memory, so GNU time starts the program.
-        done = subprocess.run(["time", "-f", "%U %S %M", BUILD / "parley", "--json", *arguments], cwd=self.folder,
-                              capture_output=True, text=True, check=True)
+        done = subprocess.run(
+            ["time", "-f", "%U %S %M", BUILD / "parley", "--json", *arguments],
+            cwd=self.folder,
+            capture_output=True,
+            text=True,
+            check=True,
+        )
         user_s, system_s, peak_kib = map(float, done.stderr.split())
         return json.loads(done.stdout), user_s + system_s, peak_kib / 1_024
 
@@ -53,10 +58,16 @@ class LargeExport(ProgramTest):
             # count the bodies that consist of 200 hexadecimal digits.
             with (self.folder / summary["folder"] / "messages.jsonl").open("rb") as lines:
                 self.assertEqual(sum(bool(re.search(rb'"[0-9a-f]{200}"', line)) for line in lines), sent)
-            self.assertEqual(self.run_measured("import", "--dry-run", summary["folder"])[0]["counts"]["messages"], summary["messages"])
+            self.assertEqual(
+                self.run_measured("import", "--dry-run", summary["folder"])[0]["counts"]["messages"],
+                summary["messages"],
+            )
             size_mb = (self.folder / summary["folder"] / "messages.jsonl").stat().st_size / 1e6
-            print(f"{sent:,} messages: {elapsed_s:.1f} s, {1e6 * cpu_s / sent:.1f} µs of CPU each, {peak_mib:.0f} MiB of memory, "
-                  f"{size_mb:.0f} MB on disk; the slowest send meanwhile took {max(latencies_s) * 1_000:.0f} ms", flush=True)
+            print(
+                f"{sent:,} messages: {elapsed_s:.1f} s, {1e6 * cpu_s / sent:.1f} µs of CPU each, {peak_mib:.0f} MiB of memory, "
+                f"{size_mb:.0f} MB on disk; the slowest send meanwhile took {max(latencies_s) * 1_000:.0f} ms",
+                flush=True,
+            )
             peaks_mib.append(peak_mib)
         self.assertLessEqual(peaks_mib[1], 1.2 * peaks_mib[0], "the memory grows with the number of messages")
 

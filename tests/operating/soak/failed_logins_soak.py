@@ -26,20 +26,28 @@ class FailedLogins(ProgramTest):
 
         def guess(address: int, node: int) -> int:
             with contextlib.closing(LoginClient(cluster, node, f"127.0.2.{address + 1}")) as client:
-                return sum(client.log_in(name_of(number), f"guess {number:05}")["code"] == "unauthenticated" for number in range(node - 1, ATTEMPTS_PER_ADDRESS, 3))
+                return sum(
+                    client.log_in(name_of(number), f"guess {number:05}")["code"] == "unauthenticated"
+                    for number in range(node - 1, ATTEMPTS_PER_ADDRESS, 3)
+                )
 
         started = time.monotonic()
         waits: dict[str, list[float]] = {"a known address": [], "new addresses": []}
         with ThreadPoolExecutor(3 * ADDRESSES) as pool:
             guessers = [pool.submit(guess, *each) for each in itertools.product(range(ADDRESSES), cluster.ids)]
             for attempt in itertools.takewhile(lambda _: wait(guessers, 1).not_done, itertools.count()):
-                for source, address in (("a known address", "127.0.0.1"), ("new addresses", f"127.3.{attempt // 250}.{attempt % 250 + 1}")):
+                for source, address in (
+                    ("a known address", "127.0.0.1"),
+                    ("new addresses", f"127.3.{attempt // 250}.{attempt % 250 + 1}"),
+                ):
                     sent_at = time.monotonic()
                     with contextlib.closing(LoginClient(cluster, 1 + attempt % 3, address)) as owner:
                         self.assertIn("token", owner.log_in("ann", PASSWORD))
                     waits[source].append(time.monotonic() - sent_at)
         evaluated = sum(each.result() for each in guessers)
-        print(f"\n{ADDRESSES * ATTEMPTS_PER_ADDRESS:,} guesses in {time.monotonic() - started:.0f} s, {evaluated} answered (budget {budget})")
+        print(
+            f"\n{ADDRESSES * ATTEMPTS_PER_ADDRESS:,} guesses in {time.monotonic() - started:.0f} s, {evaluated} answered (budget {budget})"
+        )
         for source, seconds in waits.items():
             print(f"the owner from {source}: {len(seconds)} times, at most {max(seconds):.2f} s")
         self.assertLessEqual(evaluated, budget)

@@ -18,7 +18,10 @@ FILES = int(sys.argv.pop(1)) if len(sys.argv) > 1 else 5_000
 class FileMembershipSoak(FileMembershipTest):
     def finish_step(self, step: str, minority: list[int]) -> None:
         self.assert_files_survive_killing(*minority)
-        print(f"{time.monotonic() - self.started:4.0f} s  {step}; killed {minority}; all {len(self.files)} files opened", flush=True)
+        print(
+            f"{time.monotonic() - self.started:4.0f} s  {step}; killed {minority}; all {len(self.files)} files opened",
+            flush=True,
+        )
 
     def remove(self, node: int, *flags: str) -> None:
         self.cluster_command("remove", node, *flags)

@@ -36,8 +36,16 @@ class FileStoreSoak(FileStoreTest, SeaweedFsTest):
     def test_files_move_there_and_back(self) -> None:
         self.start_seaweedfs()
         self.write_credentials(KEY_ID, SECRET)
-        self.store_flags = ["--file-store", "s3://backups/files", "--s3-endpoint", f"http://127.0.0.1:{self.s3_port}",
-                            "--s3-credentials-file", str(self.folder / "credentials"), "--file-cache", "10MB"]
+        self.store_flags = [
+            "--file-store",
+            "s3://backups/files",
+            "--s3-endpoint",
+            f"http://127.0.0.1:{self.s3_port}",
+            "--s3-credentials-file",
+            str(self.folder / "credentials"),
+            "--file-cache",
+            "10MB",
+        ]
         self.start_cluster(3)
         with ThreadPoolExecutor(CLIENTS) as pool:
             list(pool.map(self.upload, [random_size() for _ in range(FILES)]))
@@ -50,7 +58,10 @@ class FileStoreSoak(FileStoreTest, SeaweedFsTest):
             self.assertLessEqual(self.nodes.metric(node, "parley_file_cache_bytes"), 10_000_000)
 
         self.move("nodes", "files are kept on the nodes")
-        wait_until(lambda: all(self.blobs_on_disk(node) == self.chunk_count() for node in self.nodes.ids), "every node has every blob")
+        wait_until(
+            lambda: all(self.blobs_on_disk(node) == self.chunk_count() for node in self.nodes.ids),
+            "every node has every blob",
+        )
         # Besides the marker and a claim, only the objects of uploads that were running when the move ended may remain.
         self.assertLessEqual(self.s3("GET", "?list-type=2&prefix=files").count(b"<Key>"), 4)
         for node in self.nodes.ids:
@@ -84,7 +95,9 @@ class FileStoreSoak(FileStoreTest, SeaweedFsTest):
             It asks all nodes, because a node that has just started may not know of the move yet.
             """
             time.sleep(0.1)  # Polling the metrics more often would slow the nodes down.
-            moving = next((node for node in self.nodes.ids if self.nodes.metric(node, "parley_file_move_in_progress")), 0)
+            moving = next(
+                (node for node in self.nodes.ids if self.nodes.metric(node, "parley_file_move_in_progress")), 0
+            )
             return self.nodes.metric(moving, "parley_file_move_copied_ratio") if moving else float("inf")
 
         with self.using_files(), sending_in_background(send) as messages:
@@ -107,8 +120,11 @@ class FileStoreSoak(FileStoreTest, SeaweedFsTest):
             wait_until(lambda: copied_ratio() > 1, "the move ends", MOVE_TIMEOUT_S)
             self.wait_for_status(final_status)
         self.assertTrue(ratios, "no node was killed during the move")
-        print(f"moved to the {place} in {time.monotonic() - started:.0f} s, beside {len(messages):,} messages; "
-              f"nodes were killed at {', '.join(f'{ratio:.0%}' for ratio in ratios)}", flush=True)
+        print(
+            f"moved to the {place} in {time.monotonic() - started:.0f} s, beside {len(messages):,} messages; "
+            f"nodes were killed at {', '.join(f'{ratio:.0%}' for ratio in ratios)}",
+            flush=True,
+        )
 
     def compare_all(self, where: str) -> None:
         files = list(self.files)

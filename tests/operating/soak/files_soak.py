@@ -17,8 +17,17 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from fixtures import (TIMEOUT_S, CliTest, Cluster, memory_mib, register, request_id, retry_while_unavailable, send,
-                      wait_until)
+from fixtures import (
+    TIMEOUT_S,
+    CliTest,
+    Cluster,
+    memory_mib,
+    register,
+    request_id,
+    retry_while_unavailable,
+    send,
+    wait_until,
+)
 
 FILES = int(sys.argv[1]) if sys.argv[1:] else 100_000
 GIGABYTES = float(sys.argv[2]) if sys.argv[2:] else 20
@@ -46,6 +55,7 @@ class Connection:
             self.connection.request("POST", f"/parley.v1.{method}", json.dumps(fields).encode(), self.headers)
             response = json.load(self.connection.getresponse())
             return "code" not in response and response
+
         return wait_until(attempt, method)
 
     def timed_send(self) -> float:
@@ -67,9 +77,18 @@ class FilesSoak(CliTest):
     def send_small(self, sender: int) -> None:
         with contextlib.closing(Connection(self.nodes, self.token("ann"), 1 + sender % 3)) as connection:
             for _ in range(sender, FILES // 10, SENDERS):
-                files = [connection.call("FileService/CreateFile", name="a.png", sizeBytes=SMALL_FILE_BYTES, requestId=request_id())["fileId"] for _ in range(10)]
+                files = [
+                    connection.call(
+                        "FileService/CreateFile", name="a.png", sizeBytes=SMALL_FILE_BYTES, requestId=request_id()
+                    )["fileId"]
+                    for _ in range(10)
+                ]
                 for file in files:
-                    connection.call("FileService/WriteFile", fileId=file, data=base64.b64encode(random.randbytes(SMALL_FILE_BYTES)).decode())
+                    connection.call(
+                        "FileService/WriteFile",
+                        fileId=file,
+                        data=base64.b64encode(random.randbytes(SMALL_FILE_BYTES)).decode(),
+                    )
                 connection.call("MessageService/SendMessage", recipient="ann", fileIds=files, requestId=request_id())
 
     def timed_large_send(self) -> float:
@@ -90,23 +109,49 @@ class FilesSoak(CliTest):
 
     def verification_status(self) -> Any:
         def request_status() -> Any:
-            return json.loads(self.command("curl", "-s", "--unix-socket", "n1/admin.sock", "--json", json.dumps({"position": self.position}),
-                                           "http://localhost/parley.v1.ClusterService/VerifyFiles")).get("nodes")
+            return json.loads(
+                self.command(
+                    "curl",
+                    "-s",
+                    "--unix-socket",
+                    "n1/admin.sock",
+                    "--json",
+                    json.dumps({"position": self.position}),
+                    "http://localhost/parley.v1.ClusterService/VerifyFiles",
+                )
+            ).get("nodes")
+
         return wait_until(request_status, "the nodes report on their files")
 
     def upload_files(self) -> None:
         self.run_as("ann", "admin", "limits", "--file", "1GB", "--account", "9TB", "--cluster", "9TB")
         with ThreadPoolExecutor(SENDERS) as pool:
-            print(f"\n{FILES:,} small files: {FILES / duration_s(lambda: list(pool.map(self.send_small, range(SENDERS)))):.0f} a second", flush=True)
-            count = max(2, int(min(GIGABYTES * 1e9, (shutil.disk_usage(self.folder).free - 10e9) / 3) // LARGE_FILE_BYTES))
+            print(
+                f"\n{FILES:,} small files: {FILES / duration_s(lambda: list(pool.map(self.send_small, range(SENDERS)))):.0f} a second",
+                flush=True,
+            )
+            count = max(
+                2, int(min(GIGABYTES * 1e9, (shutil.disk_usage(self.folder).free - 10e9) / 3) // LARGE_FILE_BYTES)
+            )
             up_s = statistics.median(self.timed_large_send() for _ in range(count - 1))
-            connection, upload, times_s = self.connect_to_leader(self.nodes, self.token("ann")), pool.submit(self.timed_large_send), []
+            connection, upload, times_s = (
+                self.connect_to_leader(self.nodes, self.token("ann")),
+                pool.submit(self.timed_large_send),
+                [],
+            )
             while not upload.done():
                 times_s.append(connection.timed_send())
             upload.result()
-        down_s = duration_s(lambda: self.run_as("ann", "get", self.json_rows("ann", "files", "--mine", "--limit", 1)[0]["id"], "--force"))
-        print(f"{count * LARGE_FILE_BYTES / 1e9:.1f} GB in large files: up {LARGE_FILE_BYTES / up_s / 1e6:.0f} MB/s, down {LARGE_FILE_BYTES / down_s / 1e6:.0f}; "
-              f"sends beside an upload {describe_latency(times_s)}", flush=True)
+        down_s = duration_s(
+            lambda: self.run_as(
+                "ann", "get", self.json_rows("ann", "files", "--mine", "--limit", 1)[0]["id"], "--force"
+            )
+        )
+        print(
+            f"{count * LARGE_FILE_BYTES / 1e9:.1f} GB in large files: up {LARGE_FILE_BYTES / up_s / 1e6:.0f} MB/s, down {LARGE_FILE_BYTES / down_s / 1e6:.0f}; "
+            f"sends beside an upload {describe_latency(times_s)}",
+            flush=True,
+        )
 
     def compare(self, plain: Cluster, token: str) -> None:
         clusters = {"with files": (self.nodes, self.token("ann")), "without": (plain, token)}
@@ -119,8 +164,11 @@ class FilesSoak(CliTest):
         connections = {name: self.connect_to_leader(*each) for name, each in clusters.items()}
         times_s = [{name: connection.timed_send() for name, connection in connections.items()} for _ in range(5_000)]
         for name, (cluster, _) in clusters.items():
-            print(f"{name}: ready in {statistics.median(starts_s[name]):.2f} s, {max(memory_mib(each.pid, 'VmRSS') for each in cluster.running.values())} MiB, "
-                  f"sends {describe_latency([pair[name] for pair in times_s])}", flush=True)
+            print(
+                f"{name}: ready in {statistics.median(starts_s[name]):.2f} s, {max(memory_mib(each.pid, 'VmRSS') for each in cluster.running.values())} MiB, "
+                f"sends {describe_latency([pair[name] for pair in times_s])}",
+                flush=True,
+            )
 
     def test_measure_sends_starts_and_recovery_with_many_files(self) -> None:
         self.position = 0
@@ -134,12 +182,16 @@ class FilesSoak(CliTest):
             send(plain, token, ["x" * 200] * 1_000)
         self.compare(plain, token)
         plain.stop()
-        self.position = retry_while_unavailable(lambda: self.nodes.call("ClusterService/GetStatus", self.token("ann")))["appliedIndex"]
+        self.position = retry_while_unavailable(lambda: self.nodes.call("ClusterService/GetStatus", self.token("ann")))[
+            "appliedIndex"
+        ]
         print(f"all nodes verified all files in {duration_s(self.verify):.0f} s", flush=True)
         self.nodes.kill_node(3)
         shutil.rmtree(self.folder / "n3")
         self.position = 0
-        print(f"a wiped node is ready in {duration_s(lambda: self.nodes.start_node(3)):.0f} s, and has all files {duration_s(self.verify):.0f} s later")
+        print(
+            f"a wiped node is ready in {duration_s(lambda: self.nodes.start_node(3)):.0f} s, and has all files {duration_s(self.verify):.0f} s later"
+        )
 
 
 if __name__ == "__main__":

@@ -17,8 +17,10 @@ def generated_messages(room, count):
     time in seconds, the author and 200 bytes of text.
     """
     rng = random.Random(room)
-    return [(second, rng.choice(USERS), rng.randbytes(86).hex(" ", 3))
-            for second in rng.sample(range(1_600_000_000, 1_700_000_000), count // len(ROOMS))]
+    return [
+        (second, rng.choice(USERS), rng.randbytes(86).hex(" ", 3))
+        for second in rng.sample(range(1_600_000_000, 1_700_000_000), count // len(ROOMS))
+    ]
 
 
 def write_slack(folder, count):
@@ -27,16 +29,20 @@ def write_slack(folder, count):
     (folder / "channels.json").write_text(json.dumps([{"id": room, "name": room, "members": USERS} for room in ROOMS]))
     for room in ROOMS:
         (folder / room).mkdir()
-        messages = [{"user": user, "ts": f"{second}.000100", "text": text} for second, user, text in generated_messages(room, count)]
+        messages = [
+            {"user": user, "ts": f"{second}.000100", "text": text}
+            for second, user, text in generated_messages(room, count)
+        ]
         for day, start in enumerate(range(0, len(messages), MESSAGES_PER_DAY_FILE)):
             name = f"{date(2020, 1, 1) + timedelta(day)}.json"
-            (folder / room / name).write_text(json.dumps(messages[start:start + MESSAGES_PER_DAY_FILE]))
+            (folder / room / name).write_text(json.dumps(messages[start : start + MESSAGES_PER_DAY_FILE]))
     return folder
 
 
 def write_mattermost(folder, count):
     folder.mkdir()
     with (folder / "import.jsonl").open("w") as file:
+
         def write(kind, content):
             print(json.dumps({"type": kind, kind: content}), file=file)
 
@@ -44,10 +50,15 @@ def write_mattermost(folder, count):
         for room in ROOMS:
             write("channel", {"team": "team", "name": room, "type": "O"})
         for user in USERS:
-            write("user", {"username": user, "teams": [{"name": "team", "channels": [{"name": room} for room in ROOMS]}]})
+            write(
+                "user", {"username": user, "teams": [{"name": "team", "channels": [{"name": room} for room in ROOMS]}]}
+            )
         for room in ROOMS:
             for second, user, text in generated_messages(room, count):
-                write("post", {"team": "team", "channel": room, "user": user, "create_at": second * 1_000, "message": text})
+                write(
+                    "post",
+                    {"team": "team", "channel": room, "user": user, "create_at": second * 1_000, "message": text},
+                )
     return folder
 
 
@@ -63,14 +74,18 @@ class ImportWithKills(ProgramTest):
         step = count // (2 * rounds + 2)
 
         def start_importer(node):
-            process = subprocess.Popen([BUILD / "parley", "import", export, "--link", USERS[0], "--data", cluster.data_folder(node)],
-                                       stdout=subprocess.DEVNULL)
+            process = subprocess.Popen(
+                [BUILD / "parley", "import", export, "--link", USERS[0], "--data", cluster.data_folder(node)],
+                stdout=subprocess.DEVNULL,
+            )
             self.addCleanup(process.wait)
             self.addCleanup(process.kill)
             return process
 
         def applied(node):
-            return int(retry_while_unavailable(lambda: cluster.call("ClusterService/GetStatus", token, node))["appliedIndex"])
+            return int(
+                retry_while_unavailable(lambda: cluster.call("ClusterService/GetStatus", token, node))["appliedIndex"]
+            )
 
         def wait_for_progress(node, importer):
             goal = applied(node) + step
@@ -93,8 +108,13 @@ class ImportWithKills(ProgramTest):
 
         def run_cluster_command(*arguments):
             # With a million messages, these commands take longer than the default timeouts allow.
-            return subprocess.run([BUILD / "parley", "--timeout", "60", "cluster", *arguments, "--data", cluster.data_folder(1)],
-                                  stdout=subprocess.PIPE, text=True, check=True, timeout=600).stdout
+            return subprocess.run(
+                [BUILD / "parley", "--timeout", "60", "cluster", *arguments, "--data", cluster.data_folder(1)],
+                stdout=subprocess.PIPE,
+                text=True,
+                check=True,
+                timeout=600,
+            ).stdout
 
         self.assertEqual(run_cluster_command("verify").count("identical"), 3)
         run_cluster_command("export", self.folder / "out", "--require-majority")

@@ -33,9 +33,16 @@ ROUNDS = 3
 def encoded_batch(number, recipients):
     """Returns a binary SendMessagesRequest. It has no request ids, so every repetition sends new messages."""
     rng = random.Random(number)
-    text = "".join(f'messages {{ recipient: "{rng.choice(recipients)}" body: "{rng.randbytes(100).hex()}" }}' for _ in range(BATCH))
-    return subprocess.run(["protoc", "--encode=parley.v1.SendMessagesRequest", "parley/v1/api.proto"], cwd=ROOT / "proto",
-                          input=text.encode(), capture_output=True, check=True).stdout
+    text = "".join(
+        f'messages {{ recipient: "{rng.choice(recipients)}" body: "{rng.randbytes(100).hex()}" }}' for _ in range(BATCH)
+    )
+    return subprocess.run(
+        ["protoc", "--encode=parley.v1.SendMessagesRequest", "parley/v1/api.proto"],
+        cwd=ROOT / "proto",
+        input=text.encode(),
+        capture_output=True,
+        check=True,
+    ).stdout
 
 
 class Speed(ProgramTest):
@@ -56,7 +63,9 @@ class Speed(ProgramTest):
 
             def send_batches(batch, token):
                 headers = {"Content-Type": "application/proto", "Authorization": f"Bearer {token}"}
-                with contextlib.closing(http.client.HTTPConnection("127.0.0.1", cluster.http[leader], TIMEOUT_S)) as connection:
+                with contextlib.closing(
+                    http.client.HTTPConnection("127.0.0.1", cluster.http[leader], TIMEOUT_S)
+                ) as connection:
                     for _ in range(calls):
                         connection.request("POST", "/parley.v1.MessageService/SendMessages", batch, headers)
                         response = connection.getresponse()
@@ -71,6 +80,7 @@ class Speed(ProgramTest):
         """Returns the messages per second from the command's start to its end, and its peak memory in MiB."""
         latencies_ms = []
         with self.new_chat() as (cluster, leader, token):
+
             def timed_send(body):
                 sent_at = time.monotonic()
                 send(cluster, token, [body])
@@ -80,12 +90,29 @@ class Speed(ProgramTest):
                 # Measure the importer's peak memory with GNU time. If Python started the importer directly, the
                 # importer's process would begin as a fork of this Python process, so the reported peak would include
                 # Python's memory.
-                done = subprocess.run(["time", "-f", "%e %M", BUILD / "parley", "--json", "import", export, "--data",
-                                       cluster.data_folder(leader)], capture_output=True, text=True, check=True)
+                done = subprocess.run(
+                    [
+                        "time",
+                        "-f",
+                        "%e %M",
+                        BUILD / "parley",
+                        "--json",
+                        "import",
+                        export,
+                        "--data",
+                        cluster.data_folder(leader),
+                    ],
+                    capture_output=True,
+                    text=True,
+                    check=True,
+                )
         self.assertEqual(json.loads(done.stdout)["counts"]["messages"], count - count % len(ROOMS))
         elapsed_s, peak_kib = map(float, done.stderr.split())
-        print(f"  {count:,} messages: {elapsed_s:.1f} s and {peak_kib / 1_024:.0f} MiB; another user's sends meanwhile: "
-              f"p99 {sorted(latencies_ms)[len(latencies_ms) * 99 // 100]:.0f} ms, slowest {max(latencies_ms):.0f} ms", flush=True)
+        print(
+            f"  {count:,} messages: {elapsed_s:.1f} s and {peak_kib / 1_024:.0f} MiB; another user's sends meanwhile: "
+            f"p99 {sorted(latencies_ms)[len(latencies_ms) * 99 // 100]:.0f} ms, slowest {max(latencies_ms):.0f} ms",
+            flush=True,
+        )
         return count / elapsed_s, peak_kib / 1_024
 
     def measure_round(self, export):
@@ -95,8 +122,11 @@ class Speed(ProgramTest):
         to_many = self.batched_sends_per_second(ACCOUNTS)
         rate, peak_mib = self.measure_import(export, MESSAGES)
         to_one = self.batched_sends_per_second(1)
-        print(f"  {rate:,.0f} messages/s, which is {rate / to_many:.2f} times the {to_many:,.0f} batched sends/s, and "
-              f"{rate / to_one:.2f} times the {to_one:,.0f} into a single conversation", flush=True)
+        print(
+            f"  {rate:,.0f} messages/s, which is {rate / to_many:.2f} times the {to_many:,.0f} batched sends/s, and "
+            f"{rate / to_one:.2f} times the {to_one:,.0f} into a single conversation",
+            flush=True,
+        )
         return peak_mib, rate / to_many, rate / to_one
 
     def test_import_has_half_the_rate_of_batched_sends_in_constant_memory(self):
@@ -109,7 +139,9 @@ class Speed(ProgramTest):
                 peaks_mib, *ratios = zip(*(self.measure_round(export) for _ in range(ROUNDS)))
                 shutil.rmtree(export)
                 to_many, to_one = map(statistics.median, ratios)
-                print(f"  medians: {to_many:.2f} times the batched sends, and {to_one:.2f} times those into a single conversation")
+                print(
+                    f"  medians: {to_many:.2f} times the batched sends, and {to_one:.2f} times those into a single conversation"
+                )
                 self.assertLessEqual(max(peaks_mib), 1.2 * small_mib, "the memory grows with the number of messages")
                 self.assertGreaterEqual(min(to_many, to_one), 0.5)
 

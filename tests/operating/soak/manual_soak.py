@@ -21,7 +21,7 @@ class OneServer(ManualTest):
     def test_from_source_code_to_the_first_message(self) -> None:
         self.load_steps(["one-server"])
         self.step_on_host("in the top folder of Parley's source code")
-        package, = ROOT.glob("build/package/parley_*.deb")
+        (package,) = ROOT.glob("build/package/parley_*.deb")
         self.command("lintian", "--fail-on", "error", package)
         self.prepare_machines(package)
         self.start_acme_server()
@@ -32,10 +32,15 @@ class OneServer(ManualTest):
     def check_public_server(self, server: Machine) -> None:
         output = self.step("on the server, in the folder with the package", server)
         self.assertIn("Issued through ACME", output)
-        link, = INVITATION_LINK.findall(output)
-        self.assertIn("ERR_CERT_AUTHORITY_INVALID", self.open_in_chromium(self.acme, link, "192.0.2.1", trusts_pebble=False))
+        (link,) = INVITATION_LINK.findall(output)
+        self.assertIn(
+            "ERR_CERT_AUTHORITY_INVALID", self.open_in_chromium(self.acme, link, "192.0.2.1", trusts_pebble=False)
+        )
         self.assertIn('type="password"', self.open_in_chromium(self.acme, link, "192.0.2.1"))
-        self.assertEqual(self.acme.sh("curl -s -w '%{redirect_url}' -o /dev/null http://chat.example.org/"), "https://chat.example.org/")
+        self.assertEqual(
+            self.acme.sh("curl -s -w '%{redirect_url}' -o /dev/null http://chat.example.org/"),
+            "https://chat.example.org/",
+        )
         self.assertEqual(server.sh("systemctl is-enabled parleyd"), "enabled\n")
         self.assertIn("no changes were needed", server.sh("parley setup --domain chat.example.org"))
         self.chat_and_check(server, link)
@@ -52,12 +57,16 @@ class OneServer(ManualTest):
         self.chat_and_check(server, *INVITATION_LINK.findall(output))
 
     def chat_and_check(self, server: Machine, link: str) -> None:
-        self.assertIn("alice -> alice: Hello, world",
-                      self.step("on the server, with the admin's link in LINK", server, prelude=TYPE_PASSWORD, LINK=link))
+        self.assertIn(
+            "alice -> alice: Hello, world",
+            self.step("on the server, with the admin's link in LINK", server, prelude=TYPE_PASSWORD, LINK=link),
+        )
         server.retry(f"{DOCTOR} | grep '^ok *backups'")
         findings = re.findall(r"^(warning|wrong) +(\w+)", self.step("on the server, to check it", server), re.MULTILINE)
         # Ignore findings about the disk, because its speed and free space depend on the machine that runs the test.
-        self.assertEqual([each for each in findings if each[1] != "disk"], [("warning", "majority"), ("warning", "backups")])
+        self.assertEqual(
+            [each for each in findings if each[1] != "disk"], [("warning", "majority"), ("warning", "backups")]
+        )
 
 
 class Cluster(ManualTest):
@@ -66,7 +75,9 @@ class Cluster(ManualTest):
         self.prepare_machines(self.build_package())
         self.start_acme_server()
         self.nodes[1] = self.boot(1)
-        link, = INVITATION_LINK.findall(self.step("on the first machine, in the folder with the package", self.nodes[1]))
+        (link,) = INVITATION_LINK.findall(
+            self.step("on the first machine, in the folder with the package", self.nodes[1])
+        )
         self.assertIn("until a third joins", self.add_machine(2, self.invite(self.nodes[1])))
         self.assertIn("node 3, a full member", self.add_machine(3, self.invite(self.nodes[2])))
         self.expect_all_vote()
@@ -76,9 +87,13 @@ class Cluster(ManualTest):
         self.point_name_at(self.laptop, "192.0.2.1", "192.0.2.2", "192.0.2.3")
         self.assertIn('type="password"', self.open_in_chromium(self.laptop, link, "192.0.2.3"))
         shutil.copy(self.folder / "pebble-root.crt", self.laptop.root / "root")
-        self.laptop.sh(f"apt-get install -y ./parley_*.deb\n{TYPE_PASSWORD}"
-                       f"parley --servers chat.example.org:443 --authority pebble-root.crt register alice --invitation '{link}'")
-        with sending_in_background(lambda body: self.laptop.sh(f"parley --timeout 60 send alice {body}; sleep 0.5")) as acknowledged:
+        self.laptop.sh(
+            f"apt-get install -y ./parley_*.deb\n{TYPE_PASSWORD}"
+            f"parley --servers chat.example.org:443 --authority pebble-root.crt register alice --invitation '{link}'"
+        )
+        with sending_in_background(
+            lambda body: self.laptop.sh(f"parley --timeout 60 send alice {body}; sleep 0.5")
+        ) as acknowledged:
             self.upgrade()
             self.replace_third_machine()
             self.nodes[2].sh("parley cluster rotate-ca")
@@ -117,10 +132,14 @@ class Cluster(ManualTest):
     def restore_backup_file(self) -> None:
         self.step("on any machine, while users chat", self.nodes[2])
         self.laptop.sh("parley send alice after the backup")
-        backup, = self.nodes[2].root.glob("var/backups/parley-*.backup")
+        (backup,) = self.nodes[2].root.glob("var/backups/parley-*.backup")
         shutil.copy(backup, self.nodes[1].root / "var/backups")
         self.step("on every machine, before a restore", *self.nodes.values())
-        self.step("on the first machine, with the path of the backup in BACKUP", self.nodes[1], BACKUP=f"/var/backups/{backup.name}")
+        self.step(
+            "on the first machine, with the path of the backup in BACKUP",
+            self.nodes[1],
+            BACKUP=f"/var/backups/{backup.name}",
+        )
         self.step("on every machine, after a restore", *self.nodes.values())
         self.nodes[1].retry("parley cluster confirm-restore")
         self.expect_all_vote()
@@ -136,7 +155,9 @@ class Cluster(ManualTest):
         self.nodes[1] = self.boot(1)
         self.nodes[1].sh("apt-get install -y ./parley_*.deb")
         shutil.copytree(self.folder / "copied-backups", self.nodes[1].root / "var/backups/parley", dirs_exist_ok=True)
-        self.assertIn("Issued through ACME", self.step("on the first machine, to restore the newest backup", self.nodes[1]))
+        self.assertIn(
+            "Issued through ACME", self.step("on the first machine, to restore the newest backup", self.nodes[1])
+        )
         for number in (2, 3):
             code = self.invite(self.nodes[1])
             # The fresh machine has the lost machine's IP address, which this machine's ARP cache could still map to the
@@ -159,9 +180,11 @@ class ByHand(ManualTest):
         self.laptop = self.boot(LAPTOP)
         shutil.copytree(self.nodes[1].root / "etc/parley/tls", self.folder / "tls")
         shutil.copy(self.folder / "tls/authority.crt", self.laptop.root / "root")
-        link, = INVITATION_LINK.findall(self.step("on any machine, to require invitations", self.nodes[2]))
+        (link,) = INVITATION_LINK.findall(self.step("on any machine, to require invitations", self.nodes[2]))
         self.laptop.sh("apt-get install -y ./parley_*.deb curl")
-        self.step("on a user's computer, with an invitation link in LINK", self.laptop, prelude=TYPE_PASSWORD, LINK=link)
+        self.step(
+            "on a user's computer, with an invitation link in LINK", self.laptop, prelude=TYPE_PASSWORD, LINK=link
+        )
         self.laptop.sh("parley send alice Hello")
         self.check_single_address_setups()
         self.assertEqual(self.steps_run, set(self.steps))
@@ -179,8 +202,10 @@ class ByHand(ManualTest):
         """For each signal: sends it to the node that currently serves the laptop, waits until ten calls in a row
         succeed, and restarts that node.
         """
-        get_status = ("curl -fsS --max-time 3 --cacert authority.crt -H 'Origin: https://chat.example.org' --json {} --oauth2-bearer "
-                      "$(grep ^token .config/parley/default.toml | cut -d\\' -f2) https://chat.example.org/parley.v1.ClusterService/GetStatus")
+        get_status = (
+            "curl -fsS --max-time 3 --cacert authority.crt -H 'Origin: https://chat.example.org' --json {} --oauth2-bearer "
+            "$(grep ^token .config/parley/default.toml | cut -d\\' -f2) https://chat.example.org/parley.v1.ClusterService/GetStatus"
+        )
         for signal in signals:
             node = self.nodes[json.loads(self.laptop.retry(get_status))["nodeId"]]
             node.sh(f"systemctl kill -s {signal} parleyd")
@@ -192,7 +217,10 @@ class ByHand(ManualTest):
         self.expect_failover("TERM")
         proxy = self.boot(PROXY)
         (proxy.root / "etc/ssl").mkdir(exist_ok=True)
-        for file in (*self.issue_certificate("chat", "tls", "chat", hosts="DNS:chat.example.org"), self.folder / "tls/authority.crt"):
+        for file in (
+            *self.issue_certificate("chat", "tls", "chat", hosts="DNS:chat.example.org"),
+            self.folder / "tls/authority.crt",
+        ):
             shutil.copy(file, proxy.root / "etc/ssl")
         self.point_name_at(self.laptop, f"192.0.2.{PROXY}")
         self.step("on the proxy, for Caddy", proxy)

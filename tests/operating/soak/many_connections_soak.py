@@ -34,11 +34,17 @@ def connect_and_send(cluster: Cluster, request: str) -> socket.socket:
 def send_latency_ms(cluster: Cluster, token: str) -> tuple[float, float]:
     """Sends 3,000 messages, and returns the p50 and p99 of their latency."""
     latencies_ms = []
-    with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", cluster.http[1], context=cluster.tls)) as connection:
+    with contextlib.closing(
+        http.client.HTTPSConnection("127.0.0.1", cluster.http[1], context=cluster.tls)
+    ) as connection:
         for _ in range(3_000):
             started = time.monotonic()
-            connection.request("POST", "/parley.v1.MessageService/SendMessage", json.dumps({"recipient": "ann", "body": "x" * 200}),
-                               {"Content-Type": "application/json", "Authorization": f"Bearer {token}"})
+            connection.request(
+                "POST",
+                "/parley.v1.MessageService/SendMessage",
+                json.dumps({"recipient": "ann", "body": "x" * 200}),
+                {"Content-Type": "application/json", "Authorization": f"Bearer {token}"},
+            )
             assert b"position" in (response := connection.getresponse()).read() and response.status == 200
             latencies_ms.append((time.monotonic() - started) * 1_000)
     return statistics.median(latencies_ms), statistics.quantiles(latencies_ms, n=100)[98]
@@ -60,13 +66,20 @@ class ManyConnections(ProgramTest):
             for connection in idle:
                 connection.sendall(HEALTH_REQUEST.encode())
         for _ in range(SLOW_READERS):
-            self.enterContext(connect_and_send(cluster, "POST /parley.v1.MessageService/ListMessages HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n"
-                                               f"Content-Type: application/proto\r\nAuthorization: Bearer {token}\r\n\r\n"))
+            self.enterContext(
+                connect_and_send(
+                    cluster,
+                    "POST /parley.v1.MessageService/ListMessages HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n"
+                    f"Content-Type: application/proto\r\nAuthorization: Bearer {token}\r\n\r\n",
+                )
+            )
         crowded = send_latency_ms(cluster, token)
         open_connections = int(cluster.metric(1, "parley_http_connections"))
         peak_mib = memory_mib(cluster.running[1].pid)
-        print("sends alone: p50 {:.2f} ms, p99 {:.2f} ms; in the crowd: {:.2f}, {:.2f}".format(*alone, *crowded),
-              f"among {open_connections:,} connections; memory at most {peak_mib} MiB")
+        print(
+            "sends alone: p50 {:.2f} ms, p99 {:.2f} ms; in the crowd: {:.2f}, {:.2f}".format(*alone, *crowded),
+            f"among {open_connections:,} connections; memory at most {peak_mib} MiB",
+        )
         self.assertGreaterEqual(open_connections, IDLE_CONNECTIONS + SLOW_READERS)
         self.assertLessEqual(peak_mib, MAX_MEMORY_MIB)
 

@@ -34,5 +34,7 @@ class Prose:
         """Returns a text of exactly BODY_BYTES. Full stops fill the space after the last whole word."""
         text = ""
         while len(text) <= BODY_BYTES:
-            text += " ".join(self.random.choices(self.words, cum_weights=self.cumulative_weights, k=BODY_BYTES // 5)) + " "
-        return text[:text.rindex(" ", 0, BODY_BYTES + 1)].ljust(BODY_BYTES, ".")
+            text += (
+                " ".join(self.random.choices(self.words, cum_weights=self.cumulative_weights, k=BODY_BYTES // 5)) + " "
+            )
+        return text[: text.rindex(" ", 0, BODY_BYTES + 1)].ljust(BODY_BYTES, ".")

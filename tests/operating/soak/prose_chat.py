@@ -20,7 +20,10 @@ class ProseChat:
         self.prose = Prose()
         self.users = start_with_users(node, USERS)
         self.owner, self.member = self.users[:2]
-        self.rooms = [create_room(node, f"r{number}", self.users if number < SHARED_ROOMS else [self.owner]) for number in range(ROOMS)]
+        self.rooms = [
+            create_room(node, f"r{number}", self.users if number < SHARED_ROOMS else [self.owner])
+            for number in range(ROOMS)
+        ]
 
     def new_messages(self, sender: User, count: int) -> list[dict[str, str]]:
         """Returns the requests for messages of 200 bytes to random rooms of the sender."""
@@ -36,7 +39,9 @@ class ProseChat:
         return self.node.call("MessageService/SearchMessages", (user or self.member).token, query=query, **fields)
 
     def wait_for_index(self) -> None:
-        wait_until(lambda: not self.search("the", pageSize=1)["incomplete"], "the search index is complete", 30 * TIMEOUT_S)
+        wait_until(
+            lambda: not self.search("the", pageSize=1)["incomplete"], "the search index is complete", 30 * TIMEOUT_S
+        )
 
     def cpu_ms(self, action: Callable[[], Any]) -> float:
         """Returns the CPU time that the node uses while `action` runs."""

@@ -71,8 +71,12 @@ class Push(PushTest):
     def setUp(self) -> None:
         super().setUp()
         self.endpoints: dict[User, str] = {}
-        self.due: list[tuple[Stream, int, float]] = []  # Each due notification's stream, message id and time of sending.
-        self.arrived: dict[Stream, list[tuple[int, float]]] = defaultdict(list)  # Each push's message id and time of arrival.
+        self.due: list[
+            tuple[Stream, int, float]
+        ] = []  # Each due notification's stream, message id and time of sending.
+        self.arrived: dict[Stream, list[tuple[int, float]]] = defaultdict(
+            list
+        )  # Each push's message id and time of arrival.
         self.push_count = 0
 
     def start_with_accounts(self, cluster: Cluster) -> None:
@@ -93,7 +97,10 @@ class Push(PushTest):
         """Sends a message, and records that it is due to the devices of `notified`."""
         sent_at_s = time.time()
         message = self.write("MessageService/SendMessage", sender.token, body=body, **destination)["message"]
-        self.due += [((self.endpoints[user], f"c{message['conversationId']}"), int(message["id"]), sent_at_s) for user in notified]
+        self.due += [
+            ((self.endpoints[user], f"c{message['conversationId']}"), int(message["id"]), sent_at_s)
+            for user in notified
+        ]
 
     def direct_messages(self) -> list[Callable[[], Any]]:
         """Returns one function for each pair of sender and subscriber, in random order. Each sends a direct message.
@@ -103,7 +110,10 @@ class Push(PushTest):
         """
         pairs = [(sender, subscriber) for sender in self.senders for subscriber in self.subscribers]
         random.shuffle(pairs)
-        return [lambda sender=sender, to=to: self.notify(sender, [to], f"hello {to.name}", recipient=to.name) for sender, to in pairs]
+        return [
+            lambda sender=sender, to=to: self.notify(sender, [to], f"hello {to.name}", recipient=to.name)
+            for sender, to in pairs
+        ]
 
     def announcement(self) -> Callable[[], Any]:
         """Creates a room, and returns a function that sends a message there that notifies all subscribers."""
@@ -116,12 +126,19 @@ class Push(PushTest):
         for push in self.service.pushes(self.push_count):
             self.push_count += 1
             if push["status"] == ACCEPTED:
-                self.arrived[push["endpoint"], notification_of(push)["tag"]].append((message_id_of(push), push["receivedUnixMs"] / 1_000))
-        return [(stream, message) for stream, message, _ in self.due if all(pushed != message for pushed, _ in self.arrived[stream])]
+                self.arrived[push["endpoint"], notification_of(push)["tag"]].append(
+                    (message_id_of(push), push["receivedUnixMs"] / 1_000)
+                )
+        return [
+            (stream, message)
+            for stream, message, _ in self.due
+            if all(pushed != message for pushed, _ in self.arrived[stream])
+        ]
 
     def wait_for_all_pushes(self) -> None:
         def is_queue_empty() -> bool:
             return not any(self.nodes.metric(node, 'parley_delivery_queued{kind="push"}') for node in self.nodes.ids)
+
         try:
             # Check the nodes' queue metric first. missing() uses so much CPU time that calling it earlier would delay
             # the pushes that are still queued.
@@ -155,26 +172,32 @@ class Push(PushTest):
         self.wait_for_all_pushes()
         pushes = sum(map(len, self.arrived.values()))
         self.assertEqual(set(self.arrived), {stream for stream, _, _ in self.due}, "no push was sent that was not due")
-        print(f"\n{SUBSCRIBERS:,} subscriptions, {MESSAGES + ANNOUNCEMENTS:,} messages, {KILLS} killed leaders: none of {len(self.due):,} due "
-              f"notifications is missing, and {pushes - len(self.due):,} pushes were repeats; the longest delay was {max(self.delays_s()):.1f} s")
+        print(
+            f"\n{SUBSCRIBERS:,} subscriptions, {MESSAGES + ANNOUNCEMENTS:,} messages, {KILLS} killed leaders: none of {len(self.due):,} due "
+            f"notifications is missing, and {pushes - len(self.due):,} pushes were repeats; the longest delay was {max(self.delays_s()):.1f} s"
+        )
 
     def test_pushes_leave_within_a_second(self) -> None:
         """The subscribers are offline and each conversation gets one message, so the leader holds no push back."""
         self.start_with_accounts(self.sending_cluster(3, tls=False))
         self.subscribe_everyone()
-        at_steady_rate(self.direct_messages()[:30 * SENDS_PER_S])
+        at_steady_rate(self.direct_messages()[: 30 * SENDS_PER_S])
         self.wait_for_all_pushes()
         delays_s = self.delays_s()
-        print(f"\nfrom the start of a send to its push, at {SENDS_PER_S} sends/s: p50 {1_000 * percentile(delays_s, 0.5):.0f} ms, "
-              f"p99 {1_000 * percentile(delays_s, 0.99):.0f} ms")
+        print(
+            f"\nfrom the start of a send to its push, at {SENDS_PER_S} sends/s: p50 {1_000 * percentile(delays_s, 0.5):.0f} ms, "
+            f"p99 {1_000 * percentile(delays_s, 0.99):.0f} ms"
+        )
 
         announce = self.announcement()
         self.due.clear()
         cpu_before_s = self.nodes.cpu_seconds()
         announce()
         self.wait_for_all_pushes()
-        print(f"one message to {SUBSCRIBERS:,} subscribers: p99 {1_000 * percentile(self.delays_s(), 0.99):.0f} ms, including the push "
-              f"service's own work; at most {1e6 * (self.nodes.cpu_seconds() - cpu_before_s) / SUBSCRIBERS:.0f} µs of the nodes' CPU per push")
+        print(
+            f"one message to {SUBSCRIBERS:,} subscribers: p99 {1_000 * percentile(self.delays_s(), 0.99):.0f} ms, including the push "
+            f"service's own work; at most {1e6 * (self.nodes.cpu_seconds() - cpu_before_s) / SUBSCRIBERS:.0f} µs of the nodes' CPU per push"
+        )
         self.assertLess(percentile(delays_s, 0.99), 1)
 
     def start_clusters_to_compare(self) -> dict[str, Cluster]:
@@ -184,7 +207,11 @@ class Push(PushTest):
             clusters["the baseline build"] = self.cluster(3, "baseline")
             clusters["the baseline build"].build = Path(baseline)
             self.start_with_accounts(clusters["the baseline build"])
-        for name, status in (("no subscriptions", None), ("idle subscriptions", ACCEPTED), ("hanging subscriptions", NO_RESPONSE)):
+        for name, status in (
+            ("no subscriptions", None),
+            ("idle subscriptions", ACCEPTED),
+            ("hanging subscriptions", NO_RESPONSE),
+        ):
             clusters[name] = self.sending_cluster(3, name=name.split()[0], tls=False)
             self.start_with_accounts(clusters[name])
             if status is None:
@@ -203,17 +230,35 @@ class Push(PushTest):
         """Runs `parley bench send` until the test ends. The benchmark uses its own accounts, which have no
         subscriptions.
         """
-        bench = self.enterContext(subprocess.Popen(
-            [BUILD / "parley", "--servers", cluster.client_addresses(), "--timeout", "60", "bench", "send", "--seconds", "3600",
-             "--rate", str(COST_SENDS_PER_S)],
-            stdout=subprocess.DEVNULL, env={"HOME": str(self.folder)}))
+        bench = self.enterContext(
+            subprocess.Popen(
+                [
+                    BUILD / "parley",
+                    "--servers",
+                    cluster.client_addresses(),
+                    "--timeout",
+                    "60",
+                    "bench",
+                    "send",
+                    "--seconds",
+                    "3600",
+                    "--rate",
+                    str(COST_SENDS_PER_S),
+                ],
+                stdout=subprocess.DEVNULL,
+                env={"HOME": str(self.folder)},
+            )
+        )
         self.addCleanup(bench.kill)
 
     def measure_round(self, clusters: list[Cluster]) -> list[tuple[float, float]]:
         """Returns each cluster's CPU time in seconds and its number of sends, during one round."""
         before = [(cluster.cpu_seconds(), acknowledged_writes(cluster)) for cluster in clusters]
         time.sleep(COST_ROUND_S)
-        return [(cluster.cpu_seconds() - cpu, acknowledged_writes(cluster) - sends) for cluster, (cpu, sends) in zip(clusters, before)]
+        return [
+            (cluster.cpu_seconds() - cpu, acknowledged_writes(cluster) - sends)
+            for cluster, (cpu, sends) in zip(clusters, before)
+        ]
 
     def test_a_send_costs_no_more_than_without_push(self) -> None:
         clusters = self.start_clusters_to_compare()
@@ -221,26 +266,37 @@ class Push(PushTest):
         wait_until(lambda: len(self.service.pushes(SUBSCRIBERS - 1)) > 0, "the pushes have reached the service")
         for cluster in clusters.values():
             self.start_sending(cluster)
-        wait_until(lambda: min(map(acknowledged_writes, clusters.values())) > COST_WARMUP_SENDS, "all benchmarks are sending")
+        wait_until(
+            lambda: min(map(acknowledged_writes, clusters.values())) > COST_WARMUP_SENDS, "all benchmarks are sending"
+        )
         rounds = [self.measure_round(list(clusters.values())) for _ in range(COST_ROUNDS)]
-        self.assertEqual(max(self.nodes.metric(node, 'parley_delivery_queued{kind="push"}') for node in self.nodes.ids), SUBSCRIBERS)
+        self.assertEqual(
+            max(self.nodes.metric(node, 'parley_delivery_queued{kind="push"}') for node in self.nodes.ids), SUBSCRIBERS
+        )
 
         # The assertion below uses the totals over all rounds, and not the median round. A median could ignore the
         # rounds in which the pushes time out.
-        print(f"\nCPU per send of all nodes, and its ratio to the first line (in total; median and range of {COST_ROUNDS} rounds):")
+        print(
+            f"\nCPU per send of all nodes, and its ratio to the first line (in total; median and range of {COST_ROUNDS} rounds):"
+        )
         costs_us = {}
         baseline = next(iter(clusters))
         for index, name in enumerate(clusters):
             cpu, sends = map(sum, zip(*(each[index] for each in rounds)))
             costs_us[name] = 1e6 * cpu / sends
             ratios = [(each[index][0] / each[index][1]) / (each[0][0] / each[0][1]) for each in rounds]
-            print(f"{name}: {costs_us[name]:.1f} µs for each of {sends:,.0f} sends, {costs_us[name] / costs_us[baseline]:.3f}; "
-                  f"{statistics.median(ratios):.3f} ({min(ratios):.3f} to {max(ratios):.3f})")
+            print(
+                f"{name}: {costs_us[name]:.1f} µs for each of {sends:,.0f} sends, {costs_us[name] / costs_us[baseline]:.3f}; "
+                f"{statistics.median(ratios):.3f} ({min(ratios):.3f} to {max(ratios):.3f})"
+            )
         self.assertLessEqual(max(costs_us.values()) / costs_us[baseline], ALLOWED_COST_RATIO, costs_us)
 
 
-PARTS = {"failover": Push.test_no_notification_is_missing_after_failovers, "latency": Push.test_pushes_leave_within_a_second,
-         "cost": Push.test_a_send_costs_no_more_than_without_push}
+PARTS = {
+    "failover": Push.test_no_notification_is_missing_after_failovers,
+    "latency": Push.test_pushes_leave_within_a_second,
+    "cost": Push.test_a_send_costs_no_more_than_without_push,
+}
 
 if __name__ == "__main__":
     if not set(sys.argv[1:]) <= set(PARTS):

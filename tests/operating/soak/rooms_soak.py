@@ -27,6 +27,7 @@ def median_ms(action: Callable[[], Any], times: int = 5) -> float:
         started = time.monotonic()
         action()
         return 1_000 * (time.monotonic() - started)
+
     return statistics.median(once() for _ in range(times))
 
 
@@ -52,11 +53,20 @@ class Rooms(ProgramTest):
             for _ in range(100):
                 send_all(cluster, sender, [to | {"body": "x" * 200}] * 128)
             return cluster.cpu_seconds() - before
+
         ratios = sorted(cost_s(roomId=room) / cost_s(recipient=other.name) for _ in range(7))
-        print(f"\nCPU of a send to 5,000 by a user in 500 rooms: {ratios[3]:.2f} of a direct one ({ratios[0]:.2f} to {ratios[-1]:.2f})")
-        last = cluster.call("RoomService/GetRoom", sender.token, roomId=room)["room"]["seat"]["lastMessage"]["messageId"]
-        for method, fields in (("RoomService/ListRooms", {"pageSize": 500}), ("MessageService/ListMessages", {"conversationId": room}),
-                               ("RoomService/ListMembers", {"roomId": room, "pageSize": 500}), ("MessageService/GetMessage", {"messageId": last})):
+        print(
+            f"\nCPU of a send to 5,000 by a user in 500 rooms: {ratios[3]:.2f} of a direct one ({ratios[0]:.2f} to {ratios[-1]:.2f})"
+        )
+        last = cluster.call("RoomService/GetRoom", sender.token, roomId=room)["room"]["seat"]["lastMessage"][
+            "messageId"
+        ]
+        for method, fields in (
+            ("RoomService/ListRooms", {"pageSize": 500}),
+            ("MessageService/ListMessages", {"conversationId": room}),
+            ("RoomService/ListMembers", {"roomId": room, "pageSize": 500}),
+            ("MessageService/GetMessage", {"messageId": last}),
+        ):
             print(f"{method} {fields}: {median_ms(lambda: cluster.call(method, sender.token, **fields)):.1f} ms")
         self.measure_fan_out(cluster, users, room)
 
@@ -78,6 +88,7 @@ class Rooms(ProgramTest):
         def send_to_all() -> None:
             send_all(cluster, users[0], [{"roomId": room, "body": "x" * 200}])
             wait_until_all_receive(b'"body"')
+
         wait_until_all_receive(b"heartbeat")
         print(f"from the send to the last of 5,000 watchers: {median_ms(send_to_all, 21):.0f} ms")
 

@@ -36,6 +36,7 @@ class Relay(socketserver.ThreadingTCPServer):
     """Forwards connections to the S3 server, and counts the bytes in both directions. While `bytes` exceeds `limit`, it
     closes every connection.
     """
+
     daemon_threads = True
 
     def __init__(self, target_port: int) -> None:
@@ -76,14 +77,24 @@ class S3Soak(ScheduledBackupTest, SeaweedFsTest):
         (self.folder / "key").write_text(os.urandom(32).hex() + "\n")
         self.write_credentials(KEY_ID, SECRET)
         self.location = f"s3://backups/{PREFIX}"
-        self.settings = {"backup-key-file": str(self.folder / "key"), "s3-credentials-file": str(self.folder / "credentials"),
-                         "s3-endpoint": f"http://127.0.0.1:{self.relay.server_address[1]}"}
+        self.settings = {
+            "backup-key-file": str(self.folder / "key"),
+            "s3-credentials-file": str(self.folder / "credentials"),
+            "s3-endpoint": f"http://127.0.0.1:{self.relay.server_address[1]}",
+        }
         self.access = [word for key, value in self.settings.items() for word in (f"--{key}", value)]
 
     def command(self, *arguments: object, code: int | None = 0, stdin: str = "") -> str:
         """Like the inherited method, but allows for the time that gigabytes take."""
-        done = subprocess.run([str(word) for word in arguments], cwd=self.folder, input=stdin, capture_output=True, text=True,
-                              env=os.environ | {"XDG_CONFIG_HOME": str(self.folder), "HOME": str(self.folder)}, timeout=LONG_TIMEOUT_S)
+        done = subprocess.run(
+            [str(word) for word in arguments],
+            cwd=self.folder,
+            input=stdin,
+            capture_output=True,
+            text=True,
+            env=os.environ | {"XDG_CONFIG_HOME": str(self.folder), "HOME": str(self.folder)},
+            timeout=LONG_TIMEOUT_S,
+        )
         self.assertIn(code, (None, done.returncode), f"{arguments}\n{done.stdout}{done.stderr}")
         return done.stdout + (done.stderr if code else "")
 
@@ -102,21 +113,60 @@ class S3Soak(ScheduledBackupTest, SeaweedFsTest):
         self.restore_and_compare(hashes)
 
     def simulate_week(self) -> None:
-        settings = self.settings | {"backup-to": "s3://backups/week", "s3-endpoint": f"https://127.0.0.1:{self.https_port}",
-                                    "s3-ca": str(self.folder / "ca/authority.crt")}
-        subprocess.run([BUILD / "tests/backup_s3_soak", "--gtest_brief=1"], env=os.environ | {f"PARLEY_{key}": value for key, value in settings.items()}, check=True)
+        settings = self.settings | {
+            "backup-to": "s3://backups/week",
+            "s3-endpoint": f"https://127.0.0.1:{self.https_port}",
+            "s3-ca": str(self.folder / "ca/authority.crt"),
+        }
+        subprocess.run(
+            [BUILD / "tests/backup_s3_soak", "--gtest_brief=1"],
+            env=os.environ | {f"PARLEY_{key}": value for key, value in settings.items()},
+            check=True,
+        )
         print("a simulated week over HTTPS kept the right backups", flush=True)
 
     def check_errors_of_settings(self) -> None:
-        for key_id, secret, cause in (("nobody", SECRET, "does not know the access key id"), (KEY_ID, "wrong", "rejected the secret access key")):
+        for key_id, secret, cause in (
+            ("nobody", SECRET, "does not know the access key id"),
+            (KEY_ID, "wrong", "rejected the secret access key"),
+        ):
             self.write_credentials(key_id, secret)
             self.assertIn(cause, self.backups("list", code=1))
         self.write_credentials(KEY_ID, SECRET)
-        self.assertIn("the bucket absent does not exist", self.parley("cluster", "backups", "list", "s3://absent", *self.access, code=1))
-        self.assertIn("set s3-ca", self.parley("cluster", "backups", "list", "s3://backups/week", "--s3-credentials-file", "credentials",
-                                               "--s3-endpoint", f"127.0.0.1:{self.https_port}", code=1))
-        self.assertIn("clock", self.command("env", "FAKETIME_DONT_FAKE_MONOTONIC=1", "faketime", "-2 hours", BUILD / "parley", "cluster", "backups", "list",
-                                            "s3://backups/week", *self.access, code=1))
+        self.assertIn(
+            "the bucket absent does not exist",
+            self.parley("cluster", "backups", "list", "s3://absent", *self.access, code=1),
+        )
+        self.assertIn(
+            "set s3-ca",
+            self.parley(
+                "cluster",
+                "backups",
+                "list",
+                "s3://backups/week",
+                "--s3-credentials-file",
+                "credentials",
+                "--s3-endpoint",
+                f"127.0.0.1:{self.https_port}",
+                code=1,
+            ),
+        )
+        self.assertIn(
+            "clock",
+            self.command(
+                "env",
+                "FAKETIME_DONT_FAKE_MONOTONIC=1",
+                "faketime",
+                "-2 hours",
+                BUILD / "parley",
+                "cluster",
+                "backups",
+                "list",
+                "s3://backups/week",
+                *self.access,
+                code=1,
+            ),
+        )
 
     def upload_files(self) -> dict[str, bytes]:
         """Uploads files of TOTAL_BYTES in all, and returns the hash of each file by its name."""
@@ -134,7 +184,10 @@ class S3Soak(ScheduledBackupTest, SeaweedFsTest):
     def interrupt_upload(self) -> None:
         earlier = self.listed()
         self.relay.limit = self.relay.bytes + TOTAL_BYTES // 2
-        self.assertIn("cannot reach the S3 server", self.parley("--timeout", 60, "cluster", "backups", "now", "--data", "n1", code=1))
+        self.assertIn(
+            "cannot reach the S3 server",
+            self.parley("--timeout", 60, "cluster", "backups", "now", "--data", "n1", code=1),
+        )
         self.relay.limit = float("inf")
         self.assertEqual(self.listed(), earlier)
         self.assertIn("found no damage", self.backups("verify"))
@@ -145,8 +198,11 @@ class S3Soak(ScheduledBackupTest, SeaweedFsTest):
             before, started = self.relay.bytes, time.monotonic()
             self.back_up_now()
             share = (self.relay.bytes - before) / TOTAL_BYTES
-            print(f"{title} took {time.monotonic() - started:.1f} s, and transferred {share:.2%} of {TOTAL_BYTES / 1e6:,.0f} MB; "
-                  f"the node's peak memory is {memory_mib(self.nodes.running[1].pid)} MiB", flush=True)
+            print(
+                f"{title} took {time.monotonic() - started:.1f} s, and transferred {share:.2%} of {TOTAL_BYTES / 1e6:,.0f} MB; "
+                f"the node's peak memory is {memory_mib(self.nodes.running[1].pid)} MiB",
+                flush=True,
+            )
         self.assertEqual(int(self.listed()[0]["fileBytes"]), TOTAL_BYTES // FILE_BYTES * FILE_BYTES)
         self.assertLess(share, 0.01)
 
@@ -163,7 +219,9 @@ class S3Soak(ScheduledBackupTest, SeaweedFsTest):
     def flip_bit(self) -> None:
         listing = self.s3("GET", f"?list-type=2&prefix={quote(PREFIX + '/data/', safe='')}").decode()
         # Picks a data object that has the size of a full chunk after encryption.
-        name = max(re.findall(r"(data/../\w+)</Key>.*?<Size>(\d+)<", listing), key=lambda found: found[1] == "262185")[0]
+        name = max(re.findall(r"(data/../\w+)</Key>.*?<Size>(\d+)<", listing), key=lambda found: found[1] == "262185")[
+            0
+        ]
         target = "/" + quote(f"{PREFIX}/{name}")
         damaged = bytearray(self.s3("GET", target))
         damaged[1_000] ^= 8

@@ -57,16 +57,26 @@ class Operations:
 
     def read_newest(self) -> None:
         room = self.chat.prose.random.choice(self.chat.rooms[:SHARED_ROOMS])
-        page = self.node.call("MessageService/ListMessages", self.token, conversationId=room, newestFirst=True, pageSize=20)
+        page = self.node.call(
+            "MessageService/ListMessages", self.token, conversationId=room, newestFirst=True, pageSize=20
+        )
         assert len(page["messages"]) == 20
 
     def resume_watch(self) -> None:
         """Opens a watch that has missed some messages, and reads them. The first call sends those messages."""
         if self.resume_position is None:
-            sent = self.node.call("MessageService/SendMessages", self.token, messages=self.chat.new_messages(self.chat.member, MISSED_MESSAGES))
+            sent = self.node.call(
+                "MessageService/SendMessages",
+                self.token,
+                messages=self.chat.new_messages(self.chat.member, MISSED_MESSAGES),
+            )
             self.resume_position = min(int(result["position"]) for result in sent["results"]) - 1
-        with socket.create_connection(("127.0.0.1", self.node.http[1]), TIMEOUT_S) as connection, connection.makefile("rb") as response:
-            connection.sendall(post("MessageService/Watch", self.token, {"afterPosition": self.resume_position, "allEvents": True}))
+        with socket.create_connection(("127.0.0.1", self.node.http[1]), TIMEOUT_S) as connection, connection.makefile(
+            "rb"
+        ) as response:
+            connection.sendall(
+                post("MessageService/Watch", self.token, {"afterPosition": self.resume_position, "allEvents": True})
+            )
             while response.readline().strip():
                 pass  # This skips the headers.
             received = 0
@@ -78,13 +88,17 @@ class Operations:
     def upload(self) -> None:
         """Creates a file, writes it, and sends it in a message."""
         file = write(self.node, "FileService/CreateFile", self.token, name="a.bin", sizeBytes=FILE_BYTES)["fileId"]
-        self.node.call("FileService/WriteFile", self.token, fileId=file, data=base64.b64encode(os.urandom(FILE_BYTES)).decode())
+        self.node.call(
+            "FileService/WriteFile", self.token, fileId=file, data=base64.b64encode(os.urandom(FILE_BYTES)).decode()
+        )
         write(self.node, "MessageService/SendMessage", self.token, roomId=self.chat.rooms[0], fileIds=[file])
         self.files.append(file)
 
     def download(self) -> None:
         file = self.chat.prose.random.choice(self.files)
-        status, _, body = self.node.request(1, "GET", f"/files/{file}", headers={"Authorization": f"Bearer {self.token}"})
+        status, _, body = self.node.request(
+            1, "GET", f"/files/{file}", headers={"Authorization": f"Bearer {self.token}"}
+        )
         assert (status, len(body)) == (200, FILE_BYTES)
 
     def search_common_word(self) -> None:
@@ -95,11 +109,16 @@ class Operations:
 
 
 # Each operation, with the number of times that it runs for one sample.
-OPERATIONS = {"send": (Operations.send, 500), f"batch of {BATCH_MESSAGES} sends": (Operations.send_batch, 20),
-              "read of the newest 20": (Operations.read_newest, 500),
-              f"watch that replays {MISSED_MESSAGES}": (Operations.resume_watch, 200), "small upload": (Operations.upload, 100),
-              "small download": (Operations.download, 500), "search for a common word": (Operations.search_common_word, 50),
-              "search without a hit": (Operations.search_absent_word, 50)}
+OPERATIONS = {
+    "send": (Operations.send, 500),
+    f"batch of {BATCH_MESSAGES} sends": (Operations.send_batch, 20),
+    "read of the newest 20": (Operations.read_newest, 500),
+    f"watch that replays {MISSED_MESSAGES}": (Operations.resume_watch, 200),
+    "small upload": (Operations.upload, 100),
+    "small download": (Operations.download, 500),
+    "search for a common word": (Operations.search_common_word, 50),
+    "search without a hit": (Operations.search_absent_word, 50),
+}
 
 
 def prepare(node: Cluster, messages: int) -> Operations:
@@ -125,8 +144,13 @@ def measure_pair(sides: list[Operations], operation: Callable[[Operations], None
             operation(side)
     for side in sides:
         side.chat.wait_for_index()
-    return [{"CPU time": 1e6 * (side.node.cpu_seconds() - before_s) / times, "memory": memory_mib(side.node.running[1].pid, "VmRSS")}
-            for side, before_s in zip(sides, cpu_before_s)]
+    return [
+        {
+            "CPU time": 1e6 * (side.node.cpu_seconds() - before_s) / times,
+            "memory": memory_mib(side.node.running[1].pid, "VmRSS"),
+        }
+        for side, before_s in zip(sides, cpu_before_s)
+    ]
 
 
 def main() -> int:
@@ -136,7 +160,9 @@ def main() -> int:
     arguments = parser.parse_args()
     comparisons, too_high = [], []
     with contextlib.ExitStack() as stack:
-        nodes = [stack.enter_context(Cluster(BUILD, stack.enter_context(tempfile.TemporaryDirectory()), 1)) for _ in range(2)]
+        nodes = [
+            stack.enter_context(Cluster(BUILD, stack.enter_context(tempfile.TemporaryDirectory()), 1)) for _ in range(2)
+        ]
         small, large = prepare(nodes[0], arguments.messages), prepare(nodes[1], FACTOR * arguments.messages)
         for name in OPERATIONS:
             pairs = [measure_pair([small, large], *OPERATIONS[name]) for _ in range(1 + PAIRS)][1:]
@@ -144,9 +170,19 @@ def main() -> int:
                 at_small, at_large = ([pair[side][figure] for pair in pairs] for side in range(2))
                 ratio = statistics.median(second / first for first, second in zip(at_small, at_large))
                 title = f"{name}, {figure}"
-                print(f"{title:36} {statistics.median(at_small):7.0f} and {statistics.median(at_large):7.0f} {unit:3}  ratio {ratio:.2f}", flush=True)
-                comparisons.append({"name": f"{title}, with {FACTOR * arguments.messages:,} messages", "unit": unit, "values": at_large,
-                                    "baseline": f"with {arguments.messages:,} messages", "baseline_values": at_small})
+                print(
+                    f"{title:36} {statistics.median(at_small):7.0f} and {statistics.median(at_large):7.0f} {unit:3}  ratio {ratio:.2f}",
+                    flush=True,
+                )
+                comparisons.append(
+                    {
+                        "name": f"{title}, with {FACTOR * arguments.messages:,} messages",
+                        "unit": unit,
+                        "values": at_large,
+                        "baseline": f"with {arguments.messages:,} messages",
+                        "baseline_values": at_small,
+                    }
+                )
                 if ratio > MAX_RATIO:
                     too_high.append(f"{title} ({ratio:.2f})")
     if arguments.json:

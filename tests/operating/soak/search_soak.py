@@ -38,9 +38,29 @@ def queries(words: list[str]) -> list[str]:
     """
     rare = words[40_000]
     common_prefixes = " ".join(word[:3] + "*" for word in ("that", "with", "this", "have", "from"))
-    return ["the", rare, "0absent", f"and {words[500]}", "with that this have from they", f"{words[100]} from:p3 in:r7", "to before:2999-01-01",
-            "the*", words[200][:3] + "*", f"the* {rare}", "con* pro*", f"the* in:r{QUIET_ROOM}", common_prefixes,
-            '"of the"', '"the of and to a"', '"that with"', '"with that the"', '"about would"', '"the that the that"', f'"the {rare}"', '"they with the"*']
+    return [
+        "the",
+        rare,
+        "0absent",
+        f"and {words[500]}",
+        "with that this have from they",
+        f"{words[100]} from:p3 in:r7",
+        "to before:2999-01-01",
+        "the*",
+        words[200][:3] + "*",
+        f"the* {rare}",
+        "con* pro*",
+        f"the* in:r{QUIET_ROOM}",
+        common_prefixes,
+        '"of the"',
+        '"the of and to a"',
+        '"that with"',
+        '"with that the"',
+        '"about would"',
+        '"the that the that"',
+        f'"the {rare}"',
+        '"they with the"*',
+    ]
 
 
 def index_mib(node: Cluster) -> float:
@@ -59,10 +79,16 @@ def measure_rebuild(chat: ProseChat, marker: str) -> Figures:
         send_all(chat.node, chat.owner, [{"roomId": chat.rooms[0], "body": marker}])
         sends_s.append(time.monotonic() - started)
         return not chat.search("the", pageSize=1)["incomplete"]
+
     cpu_ms = chat.cpu_ms(lambda: wait_until(is_complete, "the search index is complete", 30 * TIMEOUT_S))
-    assert len(list(chat.node.pages("MessageService/SearchMessages", "hits", chat.member.token, query=marker))) == len(sends_s)
-    return {"rebuild, s of CPU": cpu_ms / 1_000, "slowest send during the rebuild, ms": 1_000 * max(sends_s),
-            "size of the index, MiB": index_mib(chat.node)}
+    assert len(list(chat.node.pages("MessageService/SearchMessages", "hits", chat.member.token, query=marker))) == len(
+        sends_s
+    )
+    return {
+        "rebuild, s of CPU": cpu_ms / 1_000,
+        "slowest send during the rebuild, ms": 1_000 * max(sends_s),
+        "size of the index, MiB": index_mib(chat.node),
+    }
 
 
 def first_hits(chat: ProseChat, query: str, user: User) -> list[str]:
@@ -90,11 +116,20 @@ def measure_long_messages(build: Path) -> tuple[Figures, Hits]:
     with tempfile.TemporaryDirectory() as folder, Cluster(build, folder, 1) as node:
         chat = ProseChat(node)
         for _ in range(LONG_MESSAGES // LONG_MESSAGES_PER_CALL):
-            bodies = [" — ".join(chat.prose.body() for _ in range(PARAGRAPHS_PER_LONG_MESSAGE)) for _ in range(LONG_MESSAGES_PER_CALL)]
-            send_all(node, chat.member, [{"roomId": chat.rooms[0], "body": body, "requestId": request_id()} for body in bodies])
+            bodies = [
+                " — ".join(chat.prose.body() for _ in range(PARAGRAPHS_PER_LONG_MESSAGE))
+                for _ in range(LONG_MESSAGES_PER_CALL)
+            ]
+            send_all(
+                node,
+                chat.member,
+                [{"roomId": chat.rooms[0], "body": body, "requestId": request_id()} for body in bodies],
+            )
         chat.wait_for_index()
         phrases = ['"about would"', '"with that this"', '"they with the"*', '"the the the the the the"']
-        times, hits = measure_searches(chat, {f"{phrase} in long messages": (phrase, chat.member) for phrase in phrases})
+        times, hits = measure_searches(
+            chat, {f"{phrase} in long messages": (phrase, chat.member) for phrase in phrases}
+        )
         node.stop()
         return times | {"size of the index of long messages, MiB": index_mib(node)}, hits
 
@@ -105,6 +140,7 @@ def word_to_purge(build_number: int) -> str:
 
 def measure_purge(chat: ProseChat, message: str, word: str) -> Figures:
     """Retracts the only message that contains `word`, and measures until that word has left the index's files."""
+
     def is_in_index() -> bool:
         # The index stores its words in sorted order, and omits the prefix that a word shares with the word before it.
         # The files may therefore contain only the ending of `word`.
@@ -116,6 +152,7 @@ def measure_purge(chat: ProseChat, message: str, word: str) -> Figures:
         for _ in range(2):
             chat.search("the", pageSize=1)
         wait_until(lambda: not is_in_index(), "the retracted word is purged")
+
     assert is_in_index(), f"the index lacks {word} before the purge"
     return {"purge of one shard, ms": chat.cpu_ms(purge)}
 
@@ -131,10 +168,17 @@ def main() -> int:
     # The baseline build, if any, writes the data, because an older build may be unable to read a newer build's data.
     with tempfile.TemporaryDirectory() as folder, Cluster(baseline or BUILD, folder, 1) as node:
         chat = ProseChat(node)
-        to_retract = [write(node, "MessageService/SendMessage", chat.owner.token, roomId=chat.rooms[0], body=word_to_purge(number))["position"]
-                      for number in range(len(builds))]
-        searches = {f"{query} in {len(user.read_positions)} rooms": (query, user)
-                    for query in queries(chat.prose.words) for user in (chat.member, chat.owner)}
+        to_retract = [
+            write(
+                node, "MessageService/SendMessage", chat.owner.token, roomId=chat.rooms[0], body=word_to_purge(number)
+            )["position"]
+            for number in range(len(builds))
+        ]
+        searches = {
+            f"{query} in {len(user.read_positions)} rooms": (query, user)
+            for query in queries(chat.prose.words)
+            for user in (chat.member, chat.owner)
+        }
         # One room stays quiet, so that a search in it finds less than a page of hits and must consider every shard.
         send_all(node, chat.owner, [{"roomId": chat.rooms[QUIET_ROOM], "body": "there"}])
         for user in chat.users:

@@ -26,7 +26,20 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from fixtures import BUILD, PASSWORD, ROOT, TIMEOUT_S, Cluster, DelayedLink, free_port, memory_mib, register, restore_without_log, send, wait_until
+from fixtures import (
+    BUILD,
+    PASSWORD,
+    ROOT,
+    TIMEOUT_S,
+    Cluster,
+    DelayedLink,
+    free_port,
+    memory_mib,
+    register,
+    restore_without_log,
+    send,
+    wait_until,
+)
 
 Figures = dict[str, float]  # The measurements of one transfer and its baseline, by name.
 
@@ -45,8 +58,11 @@ def run(*command: object) -> None:
 def wait_for_search_index(cluster: Cluster, node: int) -> None:
     """Waits until the node's search index is complete, so that building it does not disturb the measurements."""
     token = cluster.call("AccountService/LogIn", node=node, name="ann", password=PASSWORD)["token"]
-    wait_until(lambda: not cluster.call("MessageService/SearchMessages", token, node, query="any").get("incomplete"),
-               "the search index is complete", 10 * TIMEOUT_S)
+    wait_until(
+        lambda: not cluster.call("MessageService/SearchMessages", token, node, query="any").get("incomplete"),
+        "the search index is complete",
+        10 * TIMEOUT_S,
+    )
 
 
 def prepared_folder(messages: int) -> Path:
@@ -108,8 +124,13 @@ def send_totals(cluster: Cluster) -> list[float]:
     latencies in seconds.
     """
     text = b"".join(cluster.request(node, "GET", "/metrics")[2] for node in MEMBERS).decode()
-    return [time.monotonic(), *(sum(map(float, re.findall(rf'duration_seconds_{total}\{{method="[^"]*SendMessage"\}} (\S+)', text)))
-                                for total in ("count", "sum"))]
+    return [
+        time.monotonic(),
+        *(
+            sum(map(float, re.findall(rf'duration_seconds_{total}\{{method="[^"]*SendMessage"\}} (\S+)', text)))
+            for total in ("count", "sum")
+        ),
+    ]
 
 
 def sends_between(before: list[float], after: list[float], name: str) -> Figures:
@@ -138,8 +159,11 @@ def time_transfer(cluster: Cluster, leader: int, node: int, has_load: bool) -> t
     times = [time_when(lambda: any(sender.glob("copy-*.db")), interval_s)]
     snapshot = next(sender.glob("copy-*.db"))
     ends: list[Callable[[], object]] = [
-        lambda: is_received(0), lambda: is_received(snapshot.stat().st_size), (receiver / "state-2.db").exists,
-        lambda: cluster.metric(node, "parley_applied_index") > 0]
+        lambda: is_received(0),
+        lambda: is_received(snapshot.stat().st_size),
+        (receiver / "state-2.db").exists,
+        lambda: cluster.metric(node, "parley_applied_index") > 0,
+    ]
     totals = [send_totals(cluster)] if has_load else []
     for has_ended in ends:
         times.append(time_when(has_ended, interval_s))
@@ -156,6 +180,7 @@ def time_transfer(cluster: Cluster, leader: int, node: int, has_load: bool) -> t
 
 def time_baseline(source: Path, target: Path) -> float:
     """Copies, hashes and syncs the file over loopback. Returns the speed in MB/s."""
+
     def send_file(address: tuple[str, int]) -> None:
         with socket.create_connection(address) as connection, source.open("rb") as file:
             connection.sendfile(file)
@@ -189,7 +214,10 @@ def measure_pair(cluster: Cluster, node: int, part: str, new_node_build: Path) -
         cluster.launch(node)
         cluster.build = BUILD
         snapshot, transfer = time_transfer(cluster, leader, node, part in LOADS)
-        transfer |= {"sender memory": memory_mib(cluster.running[leader].pid), "receiver memory": memory_mib(cluster.running[node].pid)}
+        transfer |= {
+            "sender memory": memory_mib(cluster.running[leader].pid),
+            "receiver memory": memory_mib(cluster.running[node].pid),
+        }
         cluster.kill_node(node)
     if part in LOADS:
         figures = {name: (figures[name] + later) / 2 for name, later in usual_sends(cluster).items()}
@@ -205,8 +233,11 @@ def measure_pair(cluster: Cluster, node: int, part: str, new_node_build: Path) -
 def sending(cluster: Cluster, options: list[str]) -> Iterator[None]:
     servers = ",".join(f"127.0.0.1:{cluster.client[node]}" for node in MEMBERS)
     sent_before = send_totals(cluster)[1]
-    with subprocess.Popen([BUILD / "parley", "--servers", servers, "bench", "send", "--seconds", "3600", *options],
-                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as load:
+    with subprocess.Popen(
+        [BUILD / "parley", "--servers", servers, "bench", "send", "--seconds", "3600", *options],
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+    ) as load:
         try:
             wait_until(lambda: send_totals(cluster)[1] > sent_before, "the clients send")
             yield
@@ -218,26 +249,47 @@ def report(part: str, pairs: list[Figures]) -> None:
     def median(name: str, relative_to: str = "") -> float:
         return statistics.median(pair[name] / pair.get(relative_to, 1) for pair in pairs)
 
-    print(f"{part}: {median('MB'):.0f} MB at {median('speed'):.0f} MB/s, baseline {median('baseline'):.0f} MB/s, "
-          f"ratio {median('speed', 'baseline'):.2f}; " + ", ".join(f"{phase} {median(phase):.2f} s" for phase in PHASES), flush=True)
-    print(f"  peak memory: {median('sender memory'):.0f} MiB at the sender, {median('receiver memory'):.0f} MiB at the new node", flush=True)
+    print(
+        f"{part}: {median('MB'):.0f} MB at {median('speed'):.0f} MB/s, baseline {median('baseline'):.0f} MB/s, "
+        f"ratio {median('speed', 'baseline'):.2f}; " + ", ".join(f"{phase} {median(phase):.2f} s" for phase in PHASES),
+        flush=True,
+    )
+    print(
+        f"  peak memory: {median('sender memory'):.0f} MiB at the sender, {median('receiver memory'):.0f} MiB at the new node",
+        flush=True,
+    )
     if part in LOADS:
-        print(f"  usually {median('usual rate'):,.0f} sends/s, with a mean latency of {median('usual latency'):.2f} ms in the node")
+        print(
+            f"  usually {median('usual rate'):,.0f} sends/s, with a mean latency of {median('usual latency'):.2f} ms in the node"
+        )
         for name, title in (("snapshot", "all phases"), *zip(PHASES[:3], PHASES), ("baseline", "baseline")):
-            print(f"  {title}: {median(f'{name} rate', 'usual rate'):.2f} times the rate, "
-                  f"{median(f'{name} latency', 'usual latency'):.2f} times the latency", flush=True)
+            print(
+                f"  {title}: {median(f'{name} rate', 'usual rate'):.2f} times the rate, "
+                f"{median(f'{name} latency', 'usual latency'):.2f} times the latency",
+                flush=True,
+            )
 
 
 def comparisons(part: str, pairs: list[Figures]) -> list[dict[str, object]]:
     """Returns each measurement of the part beside its baseline, in the form from which the plots are drawn."""
-    def compare(name: str, unit: str, key: str, baseline: str, baseline_key: str) -> dict[str, object]:
-        return {"name": f"{name} ({part})", "unit": unit, "values": [pair[key] for pair in pairs],
-                "baseline": baseline, "baseline_values": [pair[baseline_key] for pair in pairs]}
 
-    found = [compare("A new node takes the state", "MB/s", "speed", "copying, hashing and syncing the file", "baseline")]
+    def compare(name: str, unit: str, key: str, baseline: str, baseline_key: str) -> dict[str, object]:
+        return {
+            "name": f"{name} ({part})",
+            "unit": unit,
+            "values": [pair[key] for pair in pairs],
+            "baseline": baseline,
+            "baseline_values": [pair[baseline_key] for pair in pairs],
+        }
+
+    found = [
+        compare("A new node takes the state", "MB/s", "speed", "copying, hashing and syncing the file", "baseline")
+    ]
     if part in LOADS:
         found.append(compare("Sends during a snapshot", "sends/s", "snapshot rate", "no snapshot", "usual rate"))
-        found.append(compare("Latency of sends during a snapshot", "ms", "snapshot latency", "no snapshot", "usual latency"))
+        found.append(
+            compare("Latency of sends during a snapshot", "ms", "snapshot latency", "no snapshot", "usual latency")
+        )
     return found
 
 
@@ -246,7 +298,12 @@ def main() -> None:
     parser.add_argument("parts", nargs="*", metavar="PART")
     parser.add_argument("--pairs", type=int, default=5)
     parser.add_argument("--messages", type=int, default=300_000)
-    parser.add_argument("--new-node-build", type=Path, default=BUILD, help="the folder of the new node's parleyd, such as an older release")
+    parser.add_argument(
+        "--new-node-build",
+        type=Path,
+        default=BUILD,
+        help="the folder of the new node's parleyd, such as an older release",
+    )
     parser.add_argument("--json", type=Path, metavar="FILE", help="write the figures of all pairs to this file")
     arguments = parser.parse_args()
     if not set(arguments.parts) <= set(PARTS):
@@ -258,8 +315,10 @@ def main() -> None:
         for number, part in enumerate(arguments.parts or PARTS):
             first_node = len(MEMBERS) + 1 + number * arguments.pairs
             with sending(cluster, LOADS[part]) if part in LOADS else contextlib.nullcontext():
-                found[part] = [measure_pair(cluster, node, part, arguments.new_node_build)
-                               for node in range(first_node, first_node + arguments.pairs)]
+                found[part] = [
+                    measure_pair(cluster, node, part, arguments.new_node_build)
+                    for node in range(first_node, first_node + arguments.pairs)
+                ]
             report(part, found[part])
     if arguments.json:
         compared = [one for part, pairs in found.items() for one in comparisons(part, pairs)]

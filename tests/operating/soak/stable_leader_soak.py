@@ -28,19 +28,41 @@ def main(seconds: int = 600, clients: int = 64) -> int:
         logged_before = {node: cluster.log_file(node).stat().st_size for node in cluster.ids}
         servers = cluster.client_addresses()
         bench = subprocess.run(
-            [BUILD / "parley", "--json", "--servers", servers, "--timeout", "60", "bench", "send", "--clients", str(clients),
-             "--seconds", str(seconds)], env={"HOME": folder}, stdout=subprocess.PIPE, text=True, check=True,
-            timeout=seconds + 5 * TIMEOUT_S)
+            [
+                BUILD / "parley",
+                "--json",
+                "--servers",
+                servers,
+                "--timeout",
+                "60",
+                "bench",
+                "send",
+                "--clients",
+                str(clients),
+                "--seconds",
+                str(seconds),
+            ],
+            env={"HOME": folder},
+            stdout=subprocess.PIPE,
+            text=True,
+            check=True,
+            timeout=seconds + 5 * TIMEOUT_S,
+        )
         wait_until(cluster.leader, "all nodes follow one leader")
         elections = max(terms(cluster)) - first_term
-        events = sorted(f"{line} [node {node}]" for node in cluster.ids
-                        for line in cluster.log_file(node).read_bytes()[logged_before[node]:].decode().splitlines()
-                        if EVENTS.search(line))
+        events = sorted(
+            f"{line} [node {node}]"
+            for node in cluster.ids
+            for line in cluster.log_file(node).read_bytes()[logged_before[node] :].decode().splitlines()
+            if EVENTS.search(line)
+        )
     report = json.loads(bench.stdout.splitlines()[-1])
     print(*events, sep="\n")
-    print(f"{clients} clients for {seconds} s: {report['acknowledged_per_s']:.0f} sends/s, p99 {report['p99_ms']:.1f} ms, "
-          f"longest gap {report['longest_gap_ms']:.0f} ms, {sum('disk is stalled' in line for line in events)} disk stalls, "
-          f"{elections} elections")
+    print(
+        f"{clients} clients for {seconds} s: {report['acknowledged_per_s']:.0f} sends/s, p99 {report['p99_ms']:.1f} ms, "
+        f"longest gap {report['longest_gap_ms']:.0f} ms, {sum('disk is stalled' in line for line in events)} disk stalls, "
+        f"{elections} elections"
+    )
     return 1 if elections else 0
 
 

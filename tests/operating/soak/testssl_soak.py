@@ -15,11 +15,30 @@ class Scan(ProgramTest):
         """Starts the cluster and scans it. Returns the ids of the findings of medium or higher severity."""
         cluster.flags[1] += ["--advertise-http", "https://localhost"]
         cluster.start()
-        subprocess.run(["testssl", "--quiet", "--warnings", "batch", "--nodns", "none", "--ip", "127.0.0.1", "--add-ca", f"{ca_folder}/authority.crt",
-                        "--jsonfile", "found.json", f"localhost:{cluster.http[1]}"],
-                       cwd=self.folder, capture_output=True, timeout=1_800)
+        subprocess.run(
+            [
+                "testssl",
+                "--quiet",
+                "--warnings",
+                "batch",
+                "--nodns",
+                "none",
+                "--ip",
+                "127.0.0.1",
+                "--add-ca",
+                f"{ca_folder}/authority.crt",
+                "--jsonfile",
+                "found.json",
+                f"localhost:{cluster.http[1]}",
+            ],
+            cwd=self.folder,
+            capture_output=True,
+            timeout=1_800,
+        )
         # The finding "engine_problem" is about testssl.sh's own copy of OpenSSL.
-        found = [each for each in json.loads((self.folder / "found.json").read_text()) if each["id"] != "engine_problem"]
+        found = [
+            each for each in json.loads((self.folder / "found.json").read_text()) if each["id"] != "engine_problem"
+        ]
         self.assertIn(("TLS1_3", "OK"), [(each["id"], each["severity"]) for each in found])
         print(f"\n{len(found)} checks")
         for each in found:
@@ -30,8 +49,15 @@ class Scan(ProgramTest):
     def test_operators_certificate_has_no_findings(self) -> None:
         cluster = self.cluster(1, tls=True)
         self.parley("cluster", "init-tls", "public")
-        chain, key = self.issue_certificate("own", "public", "localhost", 90, "DNS:localhost,IP:127.0.0.1",
-                                            "crlDistributionPoints=URI:http://authority.invalid/crl", "extendedKeyUsage=serverAuth")
+        chain, key = self.issue_certificate(
+            "own",
+            "public",
+            "localhost",
+            90,
+            "DNS:localhost,IP:127.0.0.1",
+            "crlDistributionPoints=URI:http://authority.invalid/crl",
+            "extendedKeyUsage=serverAuth",
+        )
         cluster.flags[1] += ["--certificate", chain, "--certificate-key", key]
         cluster.tls = ssl.create_default_context(cafile=self.folder / "public/authority.crt")
         self.assertEqual(self.findings(cluster, "public"), set())

@@ -28,8 +28,20 @@ class TlsCostSoak(ProgramTest):
         wait_until(cluster.leader, "all nodes follow one leader")
         servers = ",".join(f"localhost:{port}" for port in cluster.client.values())
         authority = ["--authority", cluster.folder / "tls/authority.crt"] if tls else []
-        output = self.parley("--json", "--servers", servers, *authority, "--timeout", 60,
-                             "bench", "send", "--seconds", OPTIONS.seconds, "--warmup", 1)
+        output = self.parley(
+            "--json",
+            "--servers",
+            servers,
+            *authority,
+            "--timeout",
+            60,
+            "bench",
+            "send",
+            "--seconds",
+            OPTIONS.seconds,
+            "--warmup",
+            1,
+        )
         # The benchmark ends by deleting its accounts, and the nodes are now deleting those accounts' messages. Kill the
         # nodes, so that this work does not slow down the next measurement.
         for node in cluster.ids:
@@ -39,12 +51,17 @@ class TlsCostSoak(ProgramTest):
         return {key: float(report[key]) for key in FIGURES}
 
     def test_cost_of_tls(self) -> None:
-        pairs = [(self.measure(f"plain-{number}", tls=False), self.measure(f"tls-{number}", tls=True)) for number in range(PAIRS)]
+        pairs = [
+            (self.measure(f"plain-{number}", tls=False), self.measure(f"tls-{number}", tls=True))
+            for number in range(PAIRS)
+        ]
         for key, title in FIGURES.items():
             plain, encrypted = ([pair[side][key] for pair in pairs] for side in range(2))
             ratios = [second / first for first, second in zip(plain, encrypted)]
-            print(f"{title}: {statistics.median(plain):,.0f} without TLS and {statistics.median(encrypted):,.0f} with it, "
-                  f"ratio {statistics.median(ratios):.2f} (from {min(ratios):.2f} to {max(ratios):.2f})")
+            print(
+                f"{title}: {statistics.median(plain):,.0f} without TLS and {statistics.median(encrypted):,.0f} with it, "
+                f"ratio {statistics.median(ratios):.2f} (from {min(ratios):.2f} to {max(ratios):.2f})"
+            )
 
 
 if __name__ == "__main__":

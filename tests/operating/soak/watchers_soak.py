@@ -56,10 +56,14 @@ def longest_stall_ms(cluster: Cluster, nodes: list[int]) -> float:
 
 
 def measure_bare_sockets(connections: int) -> Figures:
-    times = json.loads(subprocess.check_output([BUILD / "watch_clients", "--baseline", "--connections", str(connections)]))
-    return {BARE_FAN_OUT: times["elapsed_ns"] / 1e6,
-            "bare sockets: the writer's CPU, ms": times["writer_cpu_ns"] / 1e6,
-            "bare sockets: the reader's CPU, ms": times["reader_cpu_ns"] / 1e6}
+    times = json.loads(
+        subprocess.check_output([BUILD / "watch_clients", "--baseline", "--connections", str(connections)])
+    )
+    return {
+        BARE_FAN_OUT: times["elapsed_ns"] / 1e6,
+        "bare sockets: the writer's CPU, ms": times["writer_cpu_ns"] / 1e6,
+        "bare sockets: the reader's CPU, ms": times["reader_cpu_ns"] / 1e6,
+    }
 
 
 def measure_opening(clients: WatchClients, node: int, members: list[Member], connections: int) -> Figures:
@@ -105,12 +109,14 @@ def measure_fan_out(clients: WatchClients, node: int, room: str, leader: int) ->
         totals = clients.wait()
         times_ms.append(ms_since(started_ns, totals["last_message_ns"]))
         spans_ms.append(ms_since(totals["first_message_ns"], totals["last_message_ns"]))
-    return {"the node's CPU with idle watches, % of a core": 100 * node_idle_share,
-            FAN_OUT: statistics.median(times_ms),
-            "from a send to the room's last watcher, longest, ms": max(times_ms),
-            "from the room's first watcher to its last, median, ms": statistics.median(spans_ms),
-            "the node's CPU for one send, ms": node_cpu.used_ms(node_idle_share) / SENDS,
-            "the clients' CPU for one send, ms": clients_cpu.used_ms(clients_idle_share) / SENDS}
+    return {
+        "the node's CPU with idle watches, % of a core": 100 * node_idle_share,
+        FAN_OUT: statistics.median(times_ms),
+        "from a send to the room's last watcher, longest, ms": max(times_ms),
+        "from the room's first watcher to its last, median, ms": statistics.median(spans_ms),
+        "the node's CPU for one send, ms": node_cpu.used_ms(node_idle_share) / SENDS,
+        "the clients' CPU for one send, ms": clients_cpu.used_ms(clients_idle_share) / SENDS,
+    }
 
 
 def measure_kill(clients: WatchClients, node: int, leader: int) -> Figures:
@@ -131,12 +137,16 @@ def measure_kill(clients: WatchClients, node: int, leader: int) -> Figures:
         time.sleep(0.05)
     totals = clients.wait()
     clients.cluster.kill_node(node)
-    return {"from the kill until all watches have resumed, ms": ms_since(killed_ns, totals["last_served_ns"]),
-            "from the kill until all watches have every message, ms": ms_since(killed_ns, totals["last_message_ns"]),
-            "the other nodes' CPU meanwhile, ms": nodes_cpu.used_ms(),
-            "the clients' CPU meanwhile, ms": clients_cpu.used_ms(),
-            "longest send meanwhile, ms": max(sends_ms),
-            "longest stall of consensus on the other nodes, ms": longest_stall_ms(clients.cluster, list(clients.cluster.running))}
+    return {
+        "from the kill until all watches have resumed, ms": ms_since(killed_ns, totals["last_served_ns"]),
+        "from the kill until all watches have every message, ms": ms_since(killed_ns, totals["last_message_ns"]),
+        "the other nodes' CPU meanwhile, ms": nodes_cpu.used_ms(),
+        "the clients' CPU meanwhile, ms": clients_cpu.used_ms(),
+        "longest send meanwhile, ms": max(sends_ms),
+        "longest stall of consensus on the other nodes, ms": longest_stall_ms(
+            clients.cluster, list(clients.cluster.running)
+        ),
+    }
 
 
 def measure_round(cluster: Cluster, node: int, leader: int, members: list[Member]) -> Figures:
@@ -150,9 +160,13 @@ def measure_round(cluster: Cluster, node: int, leader: int, members: list[Member
 
 
 def write_json(file: Path, rounds: list[Figures]) -> None:
-    fan_out = {"name": f"From a send to the last of {ARGUMENTS.room:,} watchers" + (", with TLS" if ARGUMENTS.tls else ""),
-               "unit": "ms", "values": [figures[FAN_OUT] for figures in rounds],
-               "baseline": "bare sockets without TLS", "baseline_values": [figures[BARE_FAN_OUT] for figures in rounds]}
+    fan_out = {
+        "name": f"From a send to the last of {ARGUMENTS.room:,} watchers" + (", with TLS" if ARGUMENTS.tls else ""),
+        "unit": "ms",
+        "values": [figures[FAN_OUT] for figures in rounds],
+        "baseline": "bare sockets without TLS",
+        "baseline_values": [figures[BARE_FAN_OUT] for figures in rounds],
+    }
     options = {name: getattr(ARGUMENTS, name) for name in ("connections", "streams", "room", "tls")}
     file.write_text(json.dumps({"comparisons": [fan_out], "rounds": rounds} | options, indent=2) + "\n")
 
@@ -160,7 +174,9 @@ def write_json(file: Path, rounds: list[Figures]) -> None:
 class Watchers(ProgramTest):
     def test_many_watches_on_one_node(self) -> None:
         limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-        self.assertGreater(limit, max(ARGUMENTS.connections, 2 * ARGUMENTS.room) + SPARE_DESCRIPTORS, "raise ulimit -Hn")
+        self.assertGreater(
+            limit, max(ARGUMENTS.connections, 2 * ARGUMENTS.room) + SPARE_DESCRIPTORS, "raise ulimit -Hn"
+        )
         resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
         cluster = self.cluster(3, tls=ARGUMENTS.tls)
         members = create_rooms(cluster, start_with_users(cluster, ARGUMENTS.streams), ARGUMENTS.room)
@@ -172,11 +188,15 @@ class Watchers(ProgramTest):
             if rounds:
                 cluster.start_node(follower)
             rounds.append(measure_round(cluster, follower, leader, members))
-            self.assertEqual([cluster.metric(node, "parley_term") for node in cluster.running], [term, term], "an election")
+            self.assertEqual(
+                [cluster.metric(node, "parley_term") for node in cluster.running], [term, term], "an election"
+            )
             if ARGUMENTS.json:
                 write_json(ARGUMENTS.json, rounds)
-        print(f"\n{ARGUMENTS.streams:,} watches on {ARGUMENTS.connections:,} connections, in rooms of {ARGUMENTS.room:,}: "
-              "no message was missed or repeated, and there was no election. Medians, and then each round:")
+        print(
+            f"\n{ARGUMENTS.streams:,} watches on {ARGUMENTS.connections:,} connections, in rooms of {ARGUMENTS.room:,}: "
+            "no message was missed or repeated, and there was no election. Medians, and then each round:"
+        )
         for name in rounds[0]:
             values = [figures[name] for figures in rounds]
             print(f"{name}: {statistics.median(values):,.0f} ({', '.join(f'{value:.0f}' for value in values)})")

@@ -26,7 +26,10 @@ class Failover(ProgramTest):
         leader = wait_until(cluster.leader, "all follow one leader")
         watched = leader if watches_leader else leader % nodes + 1
         survivors = [node for node in cluster.ids if node != watched]
-        with WatchClients(cluster, watched, connections=watches, http1=True) as clients, ThreadPoolExecutor(SENDERS) as pool:
+        with WatchClients(cluster, watched, connections=watches, http1=True) as clients, ThreadPoolExecutor(
+            SENDERS
+        ) as pool:
+
             def send_messages(sender: int) -> None:
                 """Sends one sender's messages. Sender 0 also kills the watched node halfway through.
 
@@ -36,7 +39,11 @@ class Failover(ProgramTest):
                 for number in range(MESSAGES_PER_SENDER):
                     if (sender, number) == (0, MESSAGES_PER_SENDER // 2):
                         cluster.running[watched].kill()
-                    clients.send(recipients[number % len(recipients)].name, survivors[sender % len(survivors)], users[ACCOUNTS + sender].token)
+                    clients.send(
+                        recipients[number % len(recipients)].name,
+                        survivors[sender % len(survivors)],
+                        users[ACCOUNTS + sender].token,
+                    )
                     time.sleep(SEND_INTERVAL_S)
 
             clients.open([Member(user.token, user.name) for user in users[:ACCOUNTS]] * (watches // ACCOUNTS))

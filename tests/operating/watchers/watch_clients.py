@@ -21,8 +21,8 @@ def create_rooms(cluster: Cluster, users: list[User], room_size: int) -> list[Me
     """Divides the users into rooms of `room_size` members each."""
     members: list[Member] = []
     for first in range(0, len(users), room_size):
-        room = create_room(cluster, f"room {first}", users[first:first + room_size])
-        members += [Member(user.token, room) for user in users[first:first + room_size]]
+        room = create_room(cluster, f"room {first}", users[first : first + room_size])
+        members += [Member(user.token, room) for user in users[first : first + room_size]]
     return members
 
 
@@ -31,7 +31,13 @@ class WatchClients:
 
     def __init__(self, cluster: Cluster, node: int, connections: int, http1: bool = False) -> None:
         ports = [cluster.http[node]] + [port for other, port in cluster.http.items() if other != node]
-        command = [str(BUILD / "watch_clients"), "--ports", ",".join(map(str, ports)), "--connections", str(connections)]
+        command = [
+            str(BUILD / "watch_clients"),
+            "--ports",
+            ",".join(map(str, ports)),
+            "--connections",
+            str(connections),
+        ]
         command += (["--tls"] if cluster.tls else []) + (["--http1"] if http1 else [])
         self.process = subprocess.Popen(command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.cluster = cluster
@@ -57,8 +63,10 @@ class WatchClients:
     def send(self, destination: str, node: int, token: str = "") -> None:
         """Sends as the owner of `token`, or as one of the destination's members. Sends to one destination must not overlap."""
         self.sent[destination] += 1
-        fields = {"roomId" if destination.isdigit() else "recipient": destination,
-                  "body": f"{self.sent[destination]} {destination} ".ljust(BODY_BYTES, "x")}
+        fields = {
+            "roomId" if destination.isdigit() else "recipient": destination,
+            "body": f"{self.sent[destination]} {destination} ".ljust(BODY_BYTES, "x"),
+        }
         write(self.cluster, "MessageService/SendMessage", token or self.senders[destination], node, **fields)
 
     def wait(self, heartbeats: int = 0) -> Any:

@@ -48,8 +48,13 @@ def apply_patch(patch: Path, folder: Path, *options: str) -> str:
     """Applies the patch to the sources in the folder. Returns an error message, or "" on success."""
     # This environment stops git from treating the folder as part of a repository that surrounds it.
     environment = {**os.environ, "GIT_CEILING_DIRECTORIES": str(folder.parent)}
-    done = subprocess.run(["git", "apply", "-C1", "--recount", *options, str(patch)],
-                          cwd=folder, env=environment, capture_output=True, text=True)
+    done = subprocess.run(
+        ["git", "apply", "-C1", "--recount", *options, str(patch)],
+        cwd=folder,
+        env=environment,
+        capture_output=True,
+        text=True,
+    )
     return "" if done.returncode == 0 else "does not apply: " + done.stderr.strip()
 
 
@@ -60,15 +65,25 @@ def build() -> str:
         done = subprocess.run(["cmake", "--preset", "release"], cwd=SCRATCH, capture_output=True, text=True)
         if done.returncode != 0:
             return "cmake fails:\n" + done.stderr
-    done = subprocess.run(["ninja", "-j", str(os.cpu_count()), "-C", str(folder), "parley_sim"],
-                          capture_output=True, text=True)
+    done = subprocess.run(
+        ["ninja", "-j", str(os.cpu_count()), "-C", str(folder), "parley_sim"], capture_output=True, text=True
+    )
     return "" if done.returncode == 0 else "does not compile:\n" + done.stdout[-3000:]
 
 
 def run_simulator(seeds: int) -> tuple[bool, str]:
     """Runs the simulator. Returns whether it found a failure, and a line for the report."""
-    done = subprocess.run([str(SCRATCH / "build/release/parley_sim"), "--seeds", str(seeds), "--processes",
-                           str(min(os.cpu_count() or 1, 64))], capture_output=True, text=True)
+    done = subprocess.run(
+        [
+            str(SCRATCH / "build/release/parley_sim"),
+            "--seeds",
+            str(seeds),
+            "--processes",
+            str(min(os.cpu_count() or 1, 64)),
+        ],
+        capture_output=True,
+        text=True,
+    )
     failed = re.search(r"^FAILED (.*)$", done.stdout, re.MULTILINE)
     faults = re.search(r"^Minimized to the first (\d+) faults", done.stdout, re.MULTILINE)
     if failed:
@@ -76,7 +91,10 @@ def run_simulator(seeds: int) -> tuple[bool, str]:
         error_lines = re.findall(r"^(?!terminate|\s).+$", done.stderr, re.MULTILINE)
         cause = f" ({error_lines[0]})" if error_lines and "the process ended" in failed[1] else ""
         return True, f"found {failed[1]}{cause}; faults needed: {needed}"
-    return False, f"NOT FOUND in {seeds} seeds" if done.returncode == 0 else "the simulator fails: " + done.stderr[-500:]
+    return (
+        False,
+        f"NOT FOUND in {seeds} seeds" if done.returncode == 0 else "the simulator fails: " + done.stderr[-500:],
+    )
 
 
 def try_plant(patch: Path, seeds: int) -> tuple[bool, str]:
