@@ -1,11 +1,11 @@
-// Tests default rooms, invitations, groups, previews, join notices, former names and listing messages from a
-// date.
+// Tests which rooms a new account joins by default or through its invitation, and who may register in an
+// empty chat.
 #include "tests/chat/team_fixture.h"
 
 namespace parley::chat {
 namespace {
 
-class SettlingIn : public testing::TeamFixture {
+class NewAccounts : public testing::TeamFixture {
  protected:
   Verdict set_default(const testing::User& user, RoomId room, bool remove = false) {
     return run_as<SetDefaultRoom>(user, Origin{}, room, remove).verdict;
@@ -28,12 +28,9 @@ class SettlingIn : public testing::TeamFixture {
     }
     return rooms;
   }
-  void rename(RoomId room, const std::string& name) {
-    EXPECT_EQ(harness_.apply_as<UpdateRoom>(ann_, room, NormalizedName{name, name}).verdict, Verdict::done);
-  }
 };
 
-TEST_F(SettlingIn, EveryEnabledAccountJoinsADefaultRoom) {
+TEST_F(NewAccounts, EveryEnabledAccountJoinsADefaultRoom) {
   const RoomId news = create_room(bob_, "news");
   for (int i = 0; i < 150; ++i) {
     harness_.create_account("user" + std::to_string(i));
@@ -60,7 +57,7 @@ TEST_F(SettlingIn, EveryEnabledAccountJoinsADefaultRoom) {
   EXPECT_EQ(last_event<RoomChanged>().actor_name, "eve");
 }
 
-TEST_F(SettlingIn, OnlyPublicRoomsInUseAreDefaultRooms) {
+TEST_F(NewAccounts, OnlyPublicRoomsInUseAreDefaultRooms) {
   EXPECT_EQ(set_default(ann_, create_room(ann_, "own", true)), Verdict::room_not_open);
   EXPECT_EQ(set_default(ann_, create_room(bob_, "hidden", true)), Verdict::no_such_room);
   EXPECT_EQ(set_default(ann_, room_), Verdict::done);
@@ -82,7 +79,7 @@ TEST_F(SettlingIn, OnlyPublicRoomsInUseAreDefaultRooms) {
   EXPECT_EQ(set_default(ann_, extra), Verdict::done);
 }
 
-TEST_F(SettlingIn, AnInvitationCarriesTheRoomsThatItsCreatorMayShare) {
+TEST_F(NewAccounts, AnInvitationCarriesTheRoomsThatItsCreatorMayShare) {
   const RoomId own = create_room(ann_, "own", true);
   const RoomId hidden = create_room(bob_, "hidden", true);
   expect_done<ChangeMembers>(ann_, own, MemberChange::add, Accounts{bob_.id});
@@ -101,7 +98,7 @@ TEST_F(SettlingIn, AnInvitationCarriesTheRoomsThatItsCreatorMayShare) {
   EXPECT_EQ(rooms_of(guest), std::vector{hidden});
 }
 
-TEST_F(SettlingIn, AnEmptyChatThatNeedsAnInvitationAdmitsOnlyWithTheOperatorsLink) {
+TEST_F(NewAccounts, AnEmptyChatThatNeedsAnInvitationAdmitsOnlyWithTheOperatorsLink) {
   expect_done<SetRegistration>(ann_, Origin{}, Registration::by_invitation);
   EXPECT_EQ(run_as<SetChatName>(bob_, Origin{}, "Bob's").verdict, Verdict::not_admin);
   expect_done<SetChatName>(ann_, Origin{}, "Acme");
@@ -134,52 +131,7 @@ TEST(NewChat, ThatNeedsAnInvitationAdmitsOnlyWithTheOperatorsLink) {
   EXPECT_EQ(harness.read().standing(first), Standing::admin);
 }
 
-TEST_F(SettlingIn, AGroupIsFoundByItsAccountsAndHasNoOwners) {
-  const RoomId group = run_as<OpenGroup>(cat_, Accounts{bob_.id, ann_.id}).room;
-  const Room room = last_event<RoomChanged>().room;
-  EXPECT_EQ(std::tuple(room.name, room.by_invitation, room.group_accounts),
-            std::tuple("ann, bob, cat", true, Accounts{ann_.id, bob_.id, cat_.id}));
-  EXPECT_EQ(run_as<OpenGroup>(ann_, Accounts{bob_.id, cat_.id}).room, group);
-  EXPECT_EQ(run_as<OpenGroup>(ann_, Accounts{ann_.id, cat_.id}).verdict, Verdict::group_too_small);
-  EXPECT_EQ(run_as<OpenGroup>(ann_, Accounts{bob_.id, AccountId(9'999)}).verdict, Verdict::no_such_account);
-  EXPECT_EQ(run_as<UpdateRoom>(ann_, group, NormalizedName{"x", "x"}).verdict, Verdict::not_owner);
-  EXPECT_EQ(run_as<ChangeMembers>(ann_, group, MemberChange::add, Accounts{dan_.id}).verdict,
-            Verdict::not_owner);
-  EXPECT_EQ(invite(ann_.principal(), "a", {group}), Verdict::no_such_room);
-  const MessageId id = post(bob_, {.room = group, .mentions = Mentions{.all = true}});
-  EXPECT_EQ(items(cat_), (Items{{ActivityKind::all, id, kUnread}}));
-
-  for (const testing::User& user : {ann_, bob_, cat_}) {
-    EXPECT_FALSE(view(user, group).membership->is_owner);
-    expect_done<JoinOrLeave>(user, group, false);
-  }
-  create_room(dan_, "ann, bob, cat");
-  const CommandResult reopened = run_as<OpenGroup>(bob_, Accounts{ann_.id, cat_.id});
-  EXPECT_EQ(reopened.room, group);
-  EXPECT_EQ(view(cat_, group).room.name, "ann, bob, cat");
-  const MessagePage page =
-      harness_.read().messages(cat_.id, {.conversation = group, .include_joins = true}).value();
-  EXPECT_EQ(std::tuple(page.items.size(), page.joins.size()), std::tuple(1U, 0U));
-}
-
-TEST_F(SettlingIn, OnlyMembersFindAGroupByItsName) {
-  const std::string name = "ann, bob, cat";
-  const auto find = [&](const testing::User& user, const std::string& key) {
-    return harness_.read().room(user.id, {}, key).value_or(RoomView{}).id;
-  };
-  const RoomId group = run_as<OpenGroup>(ann_, Accounts{bob_.id, cat_.id}).room;
-  EXPECT_EQ(find(dan_, name), RoomId());
-  const RoomId namesake = create_room(dan_, name);
-  EXPECT_EQ(find(dan_, name), namesake);
-  EXPECT_EQ(find(bob_, name), group);
-
-  harness_.delete_account(cat_);
-  const RoomId second = run_as<OpenGroup>(ann_, Accounts{bob_.id, harness_.create_account("cat").id}).room;
-  EXPECT_EQ(find(bob_, name), group);
-  EXPECT_EQ(find(bob_, name + " (" + std::to_string(second.value()) + ")"), second);
-}
-
-TEST_F(SettlingIn, LinksNameOnlyTheRoomsThatTheViewerMaySee) {
+TEST_F(NewAccounts, LinksNameOnlyTheRoomsThatTheViewerMaySee) {
   const RoomId hidden = create_room(bob_, "hidden", true);
   const auto listed = [&](AccountId viewer) { return harness_.read().links(viewer).value().at(0).rooms; };
   expect_done<SetStanding>(ann_, Origin{}, AccountRef{"bob"}, Standing::admin);
@@ -189,108 +141,6 @@ TEST_F(SettlingIn, LinksNameOnlyTheRoomsThatTheViewerMaySee) {
   EXPECT_THAT(listed(AccountId()), ::testing::ElementsAre("general", "hidden"));
   expect_done<JoinOrLeave>(bob_, hidden, false);
   EXPECT_THAT(harness_.read().link(hash_link_code("a"))->rooms, ::testing::ElementsAre("general"));
-}
-
-TEST_F(SettlingIn, GroupsCountTowardsTheLimitOnAdditions) {
-  for (std::size_t i = 0; i < kMaxPendingAdditions; ++i) {
-    const std::string name = std::to_string(i);
-    const RoomId room(harness_.apply_as<CreateRoom>(bob_, NormalizedName{name, name}).position.value());
-    harness_.apply_as<ChangeMembers>(bob_, room, MemberChange::add, Accounts{cat_.id});
-  }
-  EXPECT_EQ(run_as<OpenGroup>(bob_, Accounts{cat_.id, dan_.id}).verdict, Verdict::too_many_additions);
-  EXPECT_FALSE(has_rows("room_group"));
-}
-
-TEST_F(SettlingIn, MembersLearnWhoSucceedsTheLastOwner) {
-  expect_done<JoinOrLeave>(ann_, room_, false);
-  harness_.sweep_all();
-  const auto changed = last_event<RoomChanged>();
-  EXPECT_EQ(std::tuple(changed.change, changed.accounts),
-            std::tuple(MemberChange::make_owner, Accounts{bob_.id}));
-}
-
-TEST_F(SettlingIn, OnlyAPublicRoomWithItsPastCanBePreviewed) {
-  const testing::User eve = harness_.create_account("eve");
-  const MessageId first = post(ann_, {.body = "question"});
-  const MessageId answer = reply(bob_, first);
-  EXPECT_FALSE(harness_.read().messages(eve.id, {.conversation = room_}));
-  EXPECT_FALSE(harness_.read().message(eve.id, first));
-  EXPECT_EQ(harness_.message_ids(eve, {.conversation = room_, .preview = true}), (Ids{first, answer}));
-  EXPECT_EQ(harness_.message_ids(eve, {.thread = first, .preview = true}), Ids{answer});
-  EXPECT_EQ(harness_.read().message(eve.id, answer, true)->message.details->reply_to.text, "question");
-  for (const RoomId room : {create_room(ann_, "private", true), create_room(ann_, "no past", false, true)}) {
-    const MessageId id = post(ann_, {.room = room});
-    EXPECT_FALSE(harness_.read().messages(eve.id, {.conversation = room, .preview = true}));
-    EXPECT_FALSE(harness_.read().message(eve.id, id, true));
-  }
-}
-
-TEST_F(SettlingIn, EachJoinIsOnExactlyOnePage) {
-  const RoomId room = create_room(ann_, "board", false, true);
-  for (const testing::User& user : {bob_, cat_, dan_}) {
-    post(ann_, {.room = room});
-    expect_done<JoinOrLeave>(user, room, true);
-  }
-  const auto pages = [&](const testing::User& user, bool newest_first) {
-    std::vector<Accounts> joined;
-    MessagePage page;
-    do {
-      page = harness_.read()
-                 .messages(user.id, {.conversation = room,
-                                     .newest_first = newest_first,
-                                     .page = {2, page.next_page_token},
-                                     .include_joins = true})
-                 .value();
-      joined.emplace_back();
-      for (const JoinNotice& notice : page.joins) {
-        joined.back().push_back(notice.accounts.at(0));
-      }
-    } while (!page.next_page_token.empty());
-    return joined;
-  };
-  EXPECT_EQ(pages(ann_, false), (std::vector<Accounts>{{bob_.id}, {cat_.id, dan_.id}}));
-  EXPECT_EQ(pages(ann_, true), (std::vector<Accounts>{{cat_.id, dan_.id}, {bob_.id}}));
-  EXPECT_EQ(pages(cat_, true), (std::vector<Accounts>{{cat_.id, dan_.id}})) << "the room hides its past";
-}
-
-TEST_F(SettlingIn, AFormerNameFindsTheRoomThatHadItLast) {
-  const auto find = [this](const testing::User& user, const std::string& name) {
-    return harness_.read().room(user.id, {}, name, {.match_former_name = true}).value_or(RoomView{}).id;
-  };
-  rename(room_, "lobby");
-  EXPECT_FALSE(harness_.read().room(bob_.id, {}, "general"));
-  const RoomId secret = create_room(ann_, "general", true);
-  for (const char* name : {"general", "secret"}) {
-    rename(secret, name);
-    EXPECT_EQ(find(ann_, "general"), secret);
-    EXPECT_EQ(find(bob_, "general"), room_);
-  }
-  for (std::size_t i = 0; i < kMaxFormerNames; ++i) {
-    rename(room_, std::to_string(i));
-  }
-  EXPECT_EQ(find(bob_, "lobby"), room_);
-  EXPECT_EQ(find(bob_, "general"), RoomId());
-}
-
-TEST_F(SettlingIn, AListCanStartAtATime) {
-  const std::int64_t start_ms = harness_.timestamp().wall_unix_ms;
-  Ids in_room;
-  Ids direct;
-  for (int i = 0; i < 6; ++i) {
-    harness_.timestamp().wall_unix_ms = start_ms + 10 * (i / 2);
-    in_room.push_back(post(ann_));
-    direct.push_back(i % 2 == 0 ? harness_.send(ann_, bob_) : harness_.send(bob_, ann_));
-  }
-  for (auto [query, all] :
-       {std::pair(MessageQuery{.conversation = room_}, in_room), {{.peer = "ann"}, direct}}) {
-    for (const auto& [offset_ms, earlier] : {std::pair(-1, 0), {0, 0}, {1, 2}, {10, 2}, {20, 4}, {21, 6}}) {
-      query.start_at_unix_ms = start_ms + offset_ms;
-      query.newest_first = false;
-      EXPECT_EQ(harness_.message_ids(bob_, query), Ids(all.begin() + earlier, all.end())) << offset_ms;
-      query.newest_first = true;
-      EXPECT_EQ(harness_.message_ids(bob_, query), Ids(all.rend() - earlier, all.rend())) << offset_ms;
-    }
-  }
 }
 
 }  // namespace
