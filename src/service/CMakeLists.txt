@@ -26,6 +26,7 @@ parley_library(parley_service
     handlers/admin_handlers.cc
     handlers/admin_operation_errors.cc
     handlers/admin_operation_handlers.cc
+    handlers/backup_handler.cc
     handlers/batch_send_handler.cc
     handlers/bot_handlers.cc
     handlers/chunk_reader.cc

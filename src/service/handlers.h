@@ -28,11 +28,11 @@ void get_registration(const CallPtr<v1::GetRegistrationRequest, v1::GetRegistrat
 void set_registration(const CallPtr<v1::SetRegistrationRequest, v1::SetRegistrationResponse>& call);
 void list_people(const CallPtr<v1::ListPeopleRequest, v1::ListPeopleResponse>& call);
 void set_standing(const CallPtr<v1::SetStandingRequest, v1::SetStandingResponse>& call);
+void rename_account(const CallPtr<v1::RenameAccountRequest, v1::RenameAccountResponse>& call);
 void list_audit_log(const CallPtr<v1::ListAuditLogRequest, v1::ListAuditLogResponse>& call);
 void set_chat_name(const CallPtr<v1::SetChatNameRequest, v1::SetChatNameResponse>& call);
 void set_default_room(const CallPtr<v1::SetDefaultRoomRequest, v1::SetDefaultRoomResponse>& call);
 // Defined in erasure_and_retention_handlers.cc.
-void rename_account(const CallPtr<v1::RenameAccountRequest, v1::RenameAccountResponse>& call);
 void erase_account(const CallPtr<v1::EraseAccountRequest, v1::EraseAccountResponse>& call);
 void list_deleted_accounts(
     const CallPtr<v1::ListDeletedAccountsRequest, v1::ListDeletedAccountsResponse>& call);
@@ -120,6 +120,7 @@ void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& reques
 // Defined in status_handlers.cc.
 void get_status(const CallPtr<v1::GetStatusRequest, v1::GetStatusResponse>& call);
 void watch_status(const std::shared_ptr<Stream>& stream, const v1::WatchStatusRequest& request);
+// Defined in backup_handler.cc.
 void backup(const std::shared_ptr<Stream>& stream, const v1::BackupRequest& request);
 // Defined in admin_operation_handlers.cc.
 void add_node(const CallPtr<v1::AddNodeRequest, v1::AddNodeResponse>& call);

@@ -1,5 +1,5 @@
-// The handlers of GetRegistration, SetRegistration, ListPeople, SetStanding, ListAuditLog, SetChatName and
-// SetDefaultRoom.
+// The handlers of GetRegistration, SetRegistration, ListPeople, SetStanding, RenameAccount, ListAuditLog,
+// SetChatName and SetDefaultRoom.
 #include "chat/model/text_normalization.h"
 #include "service/auth/authorized_reads.h"
 #include "service/auth/authorized_writes.h"
@@ -91,6 +91,15 @@ void set_standing(const CallPtr<v1::SetStandingRequest, v1::SetStandingResponse>
             {.id = *request_id}, principal, call->origin(), *target, static_cast<chat::Standing>(standing)});
       },
       respond_with_position(call));
+}
+
+void rename_account(const CallPtr<v1::RenameAccountRequest, v1::RenameAccountResponse>& call) {
+  const auto target = check_account_reference(call->request().name(), call->request().account_id());
+  const auto new_name = chat::check_name(call->request().new_name(), "new_name");
+  if (fail_if_error(*call, target, new_name)) {
+    return;
+  }
+  write_admin_command(call, chat::RenameAccount{.target = *target, .new_name = *new_name});
 }
 
 void list_audit_log(const CallPtr<v1::ListAuditLogRequest, v1::ListAuditLogResponse>& call) {

@@ -1,4 +1,4 @@
-// The handlers that rename and erase accounts, delete rooms, and set and read retention periods.
+// The handlers that erase accounts, delete rooms, and set and read retention periods.
 #include "service/auth/authorized_reads.h"
 #include "service/auth/authorized_writes.h"
 #include "service/encoding/api_conversion.h"
@@ -6,15 +6,6 @@
 #include "service/request_validation.h"
 
 namespace parley::service {
-
-void rename_account(const CallPtr<v1::RenameAccountRequest, v1::RenameAccountResponse>& call) {
-  const auto target = check_account_reference(call->request().name(), call->request().account_id());
-  const auto new_name = chat::check_name(call->request().new_name(), "new_name");
-  if (fail_if_error(*call, target, new_name)) {
-    return;
-  }
-  write_admin_command(call, chat::RenameAccount{.target = *target, .new_name = *new_name});
-}
 
 void erase_account(const CallPtr<v1::EraseAccountRequest, v1::EraseAccountResponse>& call) {
   const auto target = check_account_reference(call->request().name(), call->request().account_id());
