@@ -8,6 +8,7 @@
 #include <span>
 #include <utility>
 
+#include "base/unsigned_bytes.h"
 #include "tls/openssl.h"
 
 namespace parley::identity {
@@ -36,8 +37,7 @@ bool is_within_cbor_limits(std::string_view bytes) {
   }
   std::size_t declared = 1;
   for (std::size_t decoded = 0; decoded < declared; ++decoded) {
-    const auto result =
-        cbor_stream_decode(tls::as_unsigned_bytes(bytes), bytes.size(), &callbacks, &declared);
+    const auto result = cbor_stream_decode(base::unsigned_bytes(bytes), bytes.size(), &callbacks, &declared);
     if (result.status != CBOR_DECODER_FINISHED || declared > kMaxCborItems) {
       return false;
     }
@@ -79,7 +79,7 @@ std::optional<CborMap> read_cbor_map(std::string_view bytes) {
   }
   cbor_load_result loaded{};
   const tls::Owned<cbor_item_t, cbor_intermediate_decref> root(
-      cbor_load(tls::as_unsigned_bytes(bytes), bytes.size(), &loaded));
+      cbor_load(base::unsigned_bytes(bytes), bytes.size(), &loaded));
   if (!root || !cbor_isa_map(root.get())) {
     return std::nullopt;
   }

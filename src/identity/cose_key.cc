@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 #include <openssl/param_build.h>
 
+#include "base/unsigned_bytes.h"
 #include "identity/cbor_map.h"
 
 namespace parley::identity {
@@ -59,7 +60,7 @@ tls::Key import_p256_key(const std::string& x, const std::string& y) {
 
 // Returns null unless the big-endian number is odd and its length is within the limits.
 BigNumber read_odd_number(std::string_view bytes, int min_bits, int max_bits) {
-  BigNumber number(BN_bin2bn(tls::as_unsigned_bytes(bytes), static_cast<int>(bytes.size()), nullptr));
+  BigNumber number(BN_bin2bn(base::unsigned_bytes(bytes), static_cast<int>(bytes.size()), nullptr));
   tls::ensure_openssl(number != nullptr);
   const int bits = BN_num_bits(number.get());
   if (bits < min_bits || bits > max_bits || BN_is_odd(number.get()) == 0) {
@@ -91,7 +92,7 @@ tls::Key import_cose_key(const CborMap& map) {
   if (type == kKeyTypeOkp && algorithm == kEdDsa && map.integer(kLabelCurve) == kCurveEd25519) {
     const std::string x = map.bytes(kLabelX);
     return tls::Key(
-        EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, tls::as_unsigned_bytes(x), x.size()));
+        EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, base::unsigned_bytes(x), x.size()));
   }
   if (type == kKeyTypeRsa && algorithm == kRs256) {
     return import_rsa_key(map.bytes(kLabelModulus), map.bytes(kLabelExponent));
@@ -116,8 +117,8 @@ bool is_passkey_signature_valid(EVP_PKEY& key, std::string_view message, std::st
   const tls::Owned<EVP_MD_CTX, EVP_MD_CTX_free> context(EVP_MD_CTX_new());
   tls::ensure_openssl(context != nullptr);
   const bool is_valid = EVP_DigestVerifyInit(context.get(), nullptr, digest, nullptr, &key) == 1 &&
-                        EVP_DigestVerify(context.get(), tls::as_unsigned_bytes(signature), signature.size(),
-                                         tls::as_unsigned_bytes(message), message.size()) == 1;
+                        EVP_DigestVerify(context.get(), base::unsigned_bytes(signature), signature.size(),
+                                         base::unsigned_bytes(message), message.size()) == 1;
   ERR_clear_error();
   return is_valid;
 }

@@ -3,6 +3,7 @@
 #include <ctime>
 #include <optional>
 
+#include "base/unsigned_bytes.h"
 #include "tls/p256_openssl.h"
 
 namespace parley::tls {
@@ -35,9 +36,9 @@ OwnedExtension acme_identifier_extension(std::string_view key_authorization) {
   const std::string der = "\x04\x20" + sha256(key_authorization);
   const Owned<ASN1_OBJECT, ASN1_OBJECT_free> id(OBJ_txt2obj("1.3.6.1.5.5.7.1.31", 1));
   const Owned<ASN1_OCTET_STRING, ASN1_OCTET_STRING_free> value(ASN1_OCTET_STRING_new());
-  ensure_openssl(id && value &&
-                 ASN1_OCTET_STRING_set(value.get(), as_unsigned_bytes(der), static_cast<int>(der.size())) ==
-                     1);
+  ensure_openssl(
+      id && value &&
+      ASN1_OCTET_STRING_set(value.get(), base::unsigned_bytes(der), static_cast<int>(der.size())) == 1);
   OwnedExtension extension(X509_EXTENSION_create_by_OBJ(nullptr, id.get(), 1, value.get()));
   ensure_openssl(extension != nullptr);
   return extension;
@@ -85,7 +86,7 @@ Credential create_challenge_certificate(const std::string& domain, std::string_v
                  ASN1_INTEGER_set(X509_get_serialNumber(certificate), 1) == 1 &&
                  X509_set_pubkey(certificate, key.get()) == 1);
   ensure_openssl(X509_NAME_add_entry_by_NID(X509_get_subject_name(certificate), NID_commonName, MBSTRING_ASC,
-                                            as_unsigned_bytes("ACME challenge"), -1, -1, 0) == 1 &&
+                                            base::unsigned_bytes("ACME challenge"), -1, -1, 0) == 1 &&
                  X509_set_issuer_name(certificate, X509_get_subject_name(certificate)) == 1);
   ensure_openssl(ASN1_TIME_set(X509_getm_notBefore(certificate), now_unix_s - kDay_s) != nullptr &&
                  ASN1_TIME_set(X509_getm_notAfter(certificate), now_unix_s + 7 * kDay_s) != nullptr);

@@ -8,6 +8,7 @@
 #include "base/hex.h"
 #include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
+#include "base/unsigned_bytes.h"
 #include "tls/openssl.h"
 
 namespace parley::tls {
@@ -44,7 +45,7 @@ class CertificateBuilder {
     ensure_openssl(X509_set_version(certificate, X509_VERSION_3) == 1 &&
                    X509_set_pubkey(certificate, key_.get()) == 1);
     ensure_openssl(X509_NAME_add_entry_by_NID(X509_get_subject_name(certificate), NID_commonName,
-                                              MBSTRING_ASC, as_unsigned_bytes(name), -1, -1, 0) == 1 &&
+                                              MBSTRING_ASC, base::unsigned_bytes(name), -1, -1, 0) == 1 &&
                    X509_set_issuer_name(certificate, X509_get_subject_name(issuer_)) == 1);
     ensure_openssl(ASN1_TIME_set(X509_getm_notBefore(certificate), now_unix_s - kBackdate_s) != nullptr &&
                    ASN1_TIME_set(X509_getm_notAfter(certificate), now_unix_s + lifetime_s) != nullptr);
@@ -137,7 +138,7 @@ CertificateAuthority CertificateAuthority::create_successor(std::int64_t now_uni
 std::string CertificateAuthority::derive_key(std::string_view purpose) const {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> key{};
   ensure_openssl(HMAC(EVP_sha256(), private_number_.data(), static_cast<int>(private_number_.size()),
-                      as_unsigned_bytes(purpose), purpose.size(), key.data(), nullptr) != nullptr);
+                      base::unsigned_bytes(purpose), purpose.size(), key.data(), nullptr) != nullptr);
   return std::string(view_of(key.data(), key.size()));
 }
 

@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "base/text/ascii_case.h"
+#include "base/unsigned_bytes.h"
 #include "tls/openssl.h"
 
 namespace parley::tls {
@@ -17,7 +18,7 @@ bool select_protocol(std::string_view wanted, std::string_view offered, const un
   while (!offered.empty()) {
     const std::string_view name = offered.substr(1, static_cast<unsigned char>(offered.front()));
     if (name == wanted) {
-      *chosen = as_unsigned_bytes(name);
+      *chosen = base::unsigned_bytes(name);
       *size = static_cast<unsigned char>(name.size());
       return true;
     }
@@ -208,7 +209,7 @@ Context Context::for_join() {
   Context result;
   const std::string offered = static_cast<char>(kJoinProtocol.size()) + std::string(kJoinProtocol);
   ensure_openssl(SSL_CTX_set_min_proto_version(result.context_.get(), TLS1_3_VERSION) == 1 &&
-                 SSL_CTX_set_alpn_protos(result.context_.get(), as_unsigned_bytes(offered),
+                 SSL_CTX_set_alpn_protos(result.context_.get(), base::unsigned_bytes(offered),
                                          static_cast<unsigned>(offered.size())) == 0);
   return result;
 }

@@ -7,6 +7,7 @@
 #include <array>
 #include <utility>
 
+#include "base/unsigned_bytes.h"
 #include "tls/openssl.h"
 
 namespace parley::tls {
@@ -76,7 +77,7 @@ Result<EcdhKey> EcdhKey::from_bytes(std::string_view private_key, std::string_vi
     return std::unexpected("a private P-256 key must have 32 bytes");
   }
   const Owned<BIGNUM, BN_clear_free> number(
-      BN_bin2bn(as_unsigned_bytes(private_key), static_cast<int>(private_key.size()), nullptr));
+      BN_bin2bn(base::unsigned_bytes(private_key), static_cast<int>(private_key.size()), nullptr));
   ensure_openssl(number != nullptr);
   Key key = import_p256_key(public_key, number.get());
   if (!key) {

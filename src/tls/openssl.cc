@@ -12,6 +12,7 @@
 
 #include "base/ensure.h"
 #include "base/text/trim_and_split.h"
+#include "base/unsigned_bytes.h"
 
 namespace parley::tls {
 namespace {
@@ -141,7 +142,7 @@ std::string fingerprint_of(const X509& certificate) {
 
 std::string sha256(std::string_view bytes) {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  ensure_openssl(SHA256(as_unsigned_bytes(bytes), bytes.size(), digest.data()) != nullptr);
+  ensure_openssl(SHA256(base::unsigned_bytes(bytes), bytes.size(), digest.data()) != nullptr);
   return std::string(view_of(digest.data(), digest.size()));
 }
 

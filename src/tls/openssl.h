@@ -48,9 +48,6 @@ struct ParsedCredential {
 [[nodiscard]] std::string random_bytes(std::size_t size_bytes);
 [[nodiscard]] bool is_ip_address(const std::string& host);
 
-[[nodiscard]] inline const unsigned char* as_unsigned_bytes(std::string_view bytes) {
-  return reinterpret_cast<const unsigned char*>(bytes.data());
-}
 [[nodiscard]] inline std::string_view view_of(const unsigned char* bytes, auto size_bytes) {
   return {reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size_bytes)};
 }

@@ -7,6 +7,7 @@
 
 #include <array>
 
+#include "base/unsigned_bytes.h"
 #include "tls/p256_openssl.h"
 
 namespace parley::tls {
@@ -68,7 +69,7 @@ Result<std::string> sign_es256(std::string_view key_pem, std::string_view bytes)
   std::size_t der_bytes = der.size();
   ensure_openssl(
       context && EVP_DigestSignInit(context.get(), nullptr, EVP_sha256(), nullptr, key->get()) == 1 &&
-      EVP_DigestSign(context.get(), der.data(), &der_bytes, as_unsigned_bytes(bytes), bytes.size()) == 1);
+      EVP_DigestSign(context.get(), der.data(), &der_bytes, base::unsigned_bytes(bytes), bytes.size()) == 1);
   const unsigned char* start = der.data();
   const Owned<ECDSA_SIG, ECDSA_SIG_free> signature(
       d2i_ECDSA_SIG(nullptr, &start, static_cast<long>(der_bytes)));

@@ -4,6 +4,7 @@
 #include <openssl/kdf.h>
 
 #include "base/ensure.h"
+#include "base/unsigned_bytes.h"
 #include "tls/openssl.h"
 
 namespace parley::tls {
@@ -20,9 +21,9 @@ std::string hkdf_sha256(std::string_view secret, std::string_view salt, std::str
   ensure_openssl(
       context && EVP_PKEY_derive_init(context.get()) == 1 &&
       EVP_PKEY_CTX_set_hkdf_md(context.get(), EVP_sha256()) == 1 &&
-      EVP_PKEY_CTX_set1_hkdf_key(context.get(), as_unsigned_bytes(secret), size_as_int(secret)) == 1 &&
-      EVP_PKEY_CTX_set1_hkdf_salt(context.get(), as_unsigned_bytes(salt), size_as_int(salt)) == 1 &&
-      EVP_PKEY_CTX_add1_hkdf_info(context.get(), as_unsigned_bytes(info), size_as_int(info)) == 1 &&
+      EVP_PKEY_CTX_set1_hkdf_key(context.get(), base::unsigned_bytes(secret), size_as_int(secret)) == 1 &&
+      EVP_PKEY_CTX_set1_hkdf_salt(context.get(), base::unsigned_bytes(salt), size_as_int(salt)) == 1 &&
+      EVP_PKEY_CTX_add1_hkdf_info(context.get(), base::unsigned_bytes(info), size_as_int(info)) == 1 &&
       EVP_PKEY_derive(context.get(), reinterpret_cast<unsigned char*>(derived.data()), &size_bytes) == 1);
   return derived;
 }
@@ -38,9 +39,9 @@ std::string encrypt_aes128_gcm(std::string_view key, std::string_view nonce, std
   // the ciphertext is as long as the plaintext and the final step writes nothing.
   int written_bytes = 0;
   ensure_openssl(context &&
-                 EVP_EncryptInit_ex(context.get(), EVP_aes_128_gcm(), nullptr, as_unsigned_bytes(key),
-                                    as_unsigned_bytes(nonce)) == 1 &&
-                 EVP_EncryptUpdate(context.get(), ciphertext, &written_bytes, as_unsigned_bytes(plaintext),
+                 EVP_EncryptInit_ex(context.get(), EVP_aes_128_gcm(), nullptr, base::unsigned_bytes(key),
+                                    base::unsigned_bytes(nonce)) == 1 &&
+                 EVP_EncryptUpdate(context.get(), ciphertext, &written_bytes, base::unsigned_bytes(plaintext),
                                    size_as_int(plaintext)) == 1 &&
                  EVP_EncryptFinal_ex(context.get(), tag, &written_bytes) == 1 &&
                  EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_GET_TAG, int{kGcmTagBytes}, tag) == 1);

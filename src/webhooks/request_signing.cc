@@ -7,6 +7,7 @@
 #include "base/ensure.h"
 #include "base/text/normalize_text.h"
 #include "base/text/trim_and_split.h"
+#include "base/unsigned_bytes.h"
 
 namespace parley::webhooks {
 namespace {
@@ -16,12 +17,6 @@ constexpr std::size_t kGeneratedKeyBytes = 32;
 constexpr std::size_t kMinKeyBytes = 24;
 constexpr std::size_t kMaxKeyBytes = 64;
 constexpr auto kBase64Variant = base::Base64Variant::standard_padded;
-
-const unsigned char* unsigned_bytes(std::string_view bytes) {
-  return reinterpret_cast<const unsigned char*>(bytes.data());
-}
-
-unsigned char* writable_bytes(std::string& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
 
 }  // namespace
 
@@ -59,9 +54,9 @@ std::string SigningSecret::sign(std::string_view id, std::int64_t unix_s, std::s
   const std::string content = fmt::format("{}.{}.{}", id, unix_s, body);
   std::string mac(crypto_auth_hmacsha256_BYTES, '\0');
   crypto_auth_hmacsha256_state state;
-  crypto_auth_hmacsha256_init(&state, unsigned_bytes(key_), key_.size());
-  crypto_auth_hmacsha256_update(&state, unsigned_bytes(content), content.size());
-  crypto_auth_hmacsha256_final(&state, writable_bytes(mac));
+  crypto_auth_hmacsha256_init(&state, base::unsigned_bytes(key_), key_.size());
+  crypto_auth_hmacsha256_update(&state, base::unsigned_bytes(content), content.size());
+  crypto_auth_hmacsha256_final(&state, base::writable_unsigned_bytes(mac));
   return "v1," + base::to_base64(mac, kBase64Variant);
 }
 

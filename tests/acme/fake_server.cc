@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/ensure.h"
+#include "base/unsigned_bytes.h"
 #include "tls/base64url.h"
 #include "tls/openssl.h"
 
@@ -30,7 +31,7 @@ outbound::Response json_response(const json& body, const std::string& location =
 // Returns a certificate with the key and the names of the signing request.
 std::string issue_from_request(const std::string& der, std::int64_t now_unix_s, std::int64_t lifetime_s,
                                long serial) {
-  const unsigned char* start = tls::as_unsigned_bytes(der);
+  const unsigned char* start = base::unsigned_bytes(der);
   const tls::Owned<X509_REQ, X509_REQ_free> request(
       d2i_X509_REQ(nullptr, &start, static_cast<long>(der.size())));
   base::ensure(request && X509_REQ_verify(request.get(), X509_REQ_get0_pubkey(request.get())) == 1,

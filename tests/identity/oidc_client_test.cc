@@ -5,6 +5,7 @@
 #include <array>
 #include <map>
 
+#include "base/unsigned_bytes.h"
 #include "identity/json_fields.h"
 #include "tests/identity/test_support.h"
 #include "tls/base64url.h"
@@ -162,7 +163,7 @@ TEST_F(Oidc, RejectsUnsignedAndSymmetricTokens) {
   const std::string message = tls::base64url(R"({"alg":"HS256"})") + payload;
   for (const std::string& secret : {settings.client_secret, key.jwk()}) {
     std::array<unsigned char, 32> mac{};
-    HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()), tls::as_unsigned_bytes(message),
+    HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()), base::unsigned_bytes(message),
          message.size(), mac.data(), nullptr);
     const std::string signature = tls::base64url(tls::view_of(mac.data(), mac.size()));
     EXPECT_TRUE(fails_with(redeem_token(message + "." + signature), "algorithm"));

@@ -6,6 +6,7 @@
 #include <random>
 
 #include "base/hex.h"
+#include "base/unsigned_bytes.h"
 #include "tests/support/test_environment.h"
 #include "tls/base64url.h"
 
@@ -13,8 +14,6 @@ namespace parley::identity {
 namespace {
 
 using parley::testing::number_from_environment;
-
-unsigned char* writable(std::string& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
 
 std::string padded_bytes(const BIGNUM* number, int size_bytes) {
   std::string bytes(static_cast<std::size_t>(size_bytes), '\0');
@@ -79,7 +78,7 @@ std::string TestKey::sign(std::string_view message) const {
   auto size_bytes = static_cast<std::size_t>(EVP_PKEY_get_size(key_.get()));
   std::string signature(size_bytes, '\0');
   tls::ensure_openssl(EVP_DigestSign(context.get(), writable(signature), &size_bytes,
-                                     tls::as_unsigned_bytes(message), message.size()) == 1);
+                                     base::unsigned_bytes(message), message.size()) == 1);
   return signature.substr(0, size_bytes);
 }
 
@@ -87,7 +86,7 @@ std::string TestKey::sign_token(std::string_view header, std::string_view payloa
   const std::string message = tls::base64url(header) + "." + tls::base64url(payload);
   std::string signature = sign(message);
   if (algorithm_ == "ES256") {
-    const unsigned char* der = tls::as_unsigned_bytes(signature);
+    const unsigned char* der = base::unsigned_bytes(signature);
     const tls::Owned<ECDSA_SIG, ECDSA_SIG_free> parts(d2i_ECDSA_SIG(nullptr, &der, std::ssize(signature)));
     signature =
         padded_bytes(ECDSA_SIG_get0_r(parts.get()), 32) + padded_bytes(ECDSA_SIG_get0_s(parts.get()), 32);

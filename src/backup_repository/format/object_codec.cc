@@ -13,6 +13,7 @@
 #include "base/text/normalize_text.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
+#include "base/unsigned_bytes.h"
 
 namespace parley::backup_repository {
 namespace {
@@ -23,18 +24,13 @@ constexpr std::size_t kChecksumBytes = 16;
 constexpr std::size_t kNonceBytes = crypto_aead_xchacha20poly1305_ietf_NPUBBYTES;
 constexpr std::size_t kTagBytes = crypto_aead_xchacha20poly1305_ietf_ABYTES;
 
-const unsigned char* as_bytes(std::string_view text) {
-  return reinterpret_cast<const unsigned char*>(text.data());
-}
-unsigned char* as_writable_bytes(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
-
 std::string checksum_of(std::string_view name, std::string_view body) {
   std::string checksum(kChecksumBytes, '\0');
   crypto_generichash_state state{};
   crypto_generichash_init(&state, nullptr, 0, checksum.size());
-  crypto_generichash_update(&state, as_bytes(name), name.size());
-  crypto_generichash_update(&state, as_bytes(body), body.size());
-  crypto_generichash_final(&state, as_writable_bytes(checksum), checksum.size());
+  crypto_generichash_update(&state, base::unsigned_bytes(name), name.size());
+  crypto_generichash_update(&state, base::unsigned_bytes(body), body.size());
+  crypto_generichash_final(&state, base::writable_unsigned_bytes(checksum), checksum.size());
   return checksum;
 }
 
@@ -49,10 +45,10 @@ Result<std::string> strip_checksum(std::string_view name, std::string_view store
 
 Result<std::string> decrypt_object(std::string_view name, std::string_view stored, const std::uint8_t* key) {
   std::string body(stored.size() - std::min(stored.size(), kNonceBytes + kTagBytes), '\0');
-  if (body.empty() ||
-      crypto_aead_xchacha20poly1305_ietf_decrypt(as_writable_bytes(body), nullptr, nullptr,
-                                                 as_bytes(stored) + kNonceBytes, stored.size() - kNonceBytes,
-                                                 as_bytes(name), name.size(), as_bytes(stored), key) != 0) {
+  if (body.empty() || crypto_aead_xchacha20poly1305_ietf_decrypt(
+                          base::writable_unsigned_bytes(body), nullptr, nullptr,
+                          base::unsigned_bytes(stored) + kNonceBytes, stored.size() - kNonceBytes,
+                          base::unsigned_bytes(name), name.size(), base::unsigned_bytes(stored), key) != 0) {
     return fail(ErrorKind::damaged, "its authentication tag does not match");
   }
   return body;
@@ -172,7 +168,8 @@ ObjectId ObjectCodec::id_from_hash(ObjectKind kind, const base::BlobHash& hash) 
 
 ObjectId ObjectCodec::id_of(ObjectKind kind, std::string_view contents) const {
   base::BlobHash hash;
-  crypto_generichash(hash.bytes.data(), hash.bytes.size(), as_bytes(contents), contents.size(), nullptr, 0);
+  crypto_generichash(hash.bytes.data(), hash.bytes.size(), base::unsigned_bytes(contents), contents.size(),
+                     nullptr, 0);
   return id_from_hash(kind, hash);
 }
 
@@ -189,9 +186,9 @@ std::string ObjectCodec::encode(const std::string& name, std::string_view conten
   }
   std::string stored(kNonceBytes + body.size() + kTagBytes, '\0');
   randombytes_buf(stored.data(), kNonceBytes);
-  crypto_aead_xchacha20poly1305_ietf_encrypt(as_writable_bytes(stored) + kNonceBytes, nullptr, as_bytes(body),
-                                             body.size(), as_bytes(name), name.size(), nullptr,
-                                             as_bytes(stored), encryption_key_.data());
+  crypto_aead_xchacha20poly1305_ietf_encrypt(
+      base::writable_unsigned_bytes(stored) + kNonceBytes, nullptr, base::unsigned_bytes(body), body.size(),
+      base::unsigned_bytes(name), name.size(), nullptr, base::unsigned_bytes(stored), encryption_key_.data());
   return stored;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ensure.h"
+#include "base/unsigned_bytes.h"
 #include "tls/certificate_manager.h"
 
 namespace parley::operations {
@@ -20,11 +21,6 @@ constexpr std::size_t kSealNonceBytes = crypto_aead_xchacha20poly1305_ietf_NPUBB
 constexpr std::size_t kSealHeaderBytes = 1 + kSealNonceBytes;
 constexpr std::size_t kSealOverheadBytes = kSealHeaderBytes + crypto_aead_xchacha20poly1305_ietf_ABYTES;
 
-unsigned char* writable_bytes(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
-const unsigned char* readable_bytes(std::string_view text) {
-  return reinterpret_cast<const unsigned char*>(text.data());
-}
-
 std::string cluster_key_of(const tls::CertificateAuthority& ca) {
   base::ensure(sodium_init() >= 0, "libsodium must initialize");
   return ca.derive_key("Parley cluster key 1");
@@ -33,11 +29,11 @@ std::string cluster_key_of(const tls::CertificateAuthority& ca) {
 std::string seal_value(const tls::CertificateAuthority& ca, std::string_view name, std::string_view value) {
   const std::string key = cluster_key_of(ca);
   std::string sealed(kSealOverheadBytes + value.size(), kSealFormat);
-  unsigned char* const nonce = writable_bytes(sealed) + 1;
+  unsigned char* const nonce = base::writable_unsigned_bytes(sealed) + 1;
   randombytes_buf(nonce, kSealNonceBytes);
-  crypto_aead_xchacha20poly1305_ietf_encrypt(nonce + kSealNonceBytes, nullptr, readable_bytes(value),
-                                             value.size(), readable_bytes(name), name.size(), nullptr, nonce,
-                                             readable_bytes(key));
+  crypto_aead_xchacha20poly1305_ietf_encrypt(nonce + kSealNonceBytes, nullptr, base::unsigned_bytes(value),
+                                             value.size(), base::unsigned_bytes(name), name.size(), nullptr,
+                                             nonce, base::unsigned_bytes(key));
   return sealed;
 }
 
@@ -46,12 +42,13 @@ std::optional<std::string> unseal_record(const tls::CertificateAuthority& ca, co
     return std::nullopt;
   }
   const std::string key = cluster_key_of(ca);
-  const unsigned char* const nonce = readable_bytes(record.value) + 1;
+  const unsigned char* const nonce = base::unsigned_bytes(record.value) + 1;
   std::string value(record.value.size() - kSealOverheadBytes, '\0');
-  const bool is_authentic = crypto_aead_xchacha20poly1305_ietf_decrypt(
-                                writable_bytes(value), nullptr, nullptr, nonce + kSealNonceBytes,
-                                record.value.size() - kSealHeaderBytes, readable_bytes(record.name),
-                                record.name.size(), nonce, readable_bytes(key)) == 0;
+  const bool is_authentic =
+      crypto_aead_xchacha20poly1305_ietf_decrypt(
+          base::writable_unsigned_bytes(value), nullptr, nullptr, nonce + kSealNonceBytes,
+          record.value.size() - kSealHeaderBytes, base::unsigned_bytes(record.name), record.name.size(),
+          nonce, base::unsigned_bytes(key)) == 0;
   return is_authentic ? std::optional(std::move(value)) : std::nullopt;
 }
 

@@ -6,14 +6,13 @@
 #include "base/hex.h"
 #include "base/little_endian.h"
 #include "base/text/percent_encoding.h"
+#include "base/unsigned_bytes.h"
 
 namespace parley::service {
 namespace {
 
 constexpr std::int64_t kTicketLifetime_ms = 3'600'000;
 constexpr std::size_t kTicketOverheadBytes = crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES;
-
-unsigned char* byte_data(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
 
 chat::TokenKey derive_file_key(chat::FileId file, const chat::TokenKey& key) {
   chat::TokenKey derived;
@@ -31,8 +30,9 @@ std::string make_download_path(const chat::File& file, const std::string& author
   plain += authorization;
   std::string ticket(kTicketOverheadBytes + plain.size(), '\0');
   randombytes_buf(ticket.data(), crypto_secretbox_NONCEBYTES);
-  crypto_secretbox_easy(byte_data(ticket) + crypto_secretbox_NONCEBYTES, byte_data(plain), plain.size(),
-                        byte_data(ticket), derive_file_key(file.id, key).bytes.data());
+  crypto_secretbox_easy(base::writable_unsigned_bytes(ticket) + crypto_secretbox_NONCEBYTES,
+                        base::unsigned_bytes(plain), plain.size(), base::unsigned_bytes(ticket),
+                        derive_file_key(file.id, key).bytes.data());
   return fmt::format("files/{}/{}?ticket={}", file.id.value(), base::percent_encode(file.metadata.name),
                      base::to_hex(ticket));
 }
@@ -44,8 +44,9 @@ std::optional<std::string> decrypt_ticket(std::string_view ticket, chat::FileId 
     return std::nullopt;
   }
   std::string plain(bytes.size() - kTicketOverheadBytes, '\0');
-  if (crypto_secretbox_open_easy(byte_data(plain), byte_data(bytes) + crypto_secretbox_NONCEBYTES,
-                                 bytes.size() - crypto_secretbox_NONCEBYTES, byte_data(bytes),
+  if (crypto_secretbox_open_easy(base::writable_unsigned_bytes(plain),
+                                 base::unsigned_bytes(bytes) + crypto_secretbox_NONCEBYTES,
+                                 bytes.size() - crypto_secretbox_NONCEBYTES, base::unsigned_bytes(bytes),
                                  derive_file_key(file, key).bytes.data()) != 0 ||
       static_cast<std::int64_t>(base::read_le<std::uint64_t>(plain, 0)) <= now_unix_ms) {
     return std::nullopt;

@@ -4,16 +4,13 @@
 
 #include <utility>
 
+#include "base/unsigned_bytes.h"
+
 namespace parley::service {
 namespace {
 
 constexpr std::size_t kSealNonceBytes = crypto_aead_xchacha20poly1305_ietf_NPUBBYTES;
 constexpr std::size_t kSealOverheadBytes = kSealNonceBytes + crypto_aead_xchacha20poly1305_ietf_ABYTES;
-
-const unsigned char* sodium_input(std::string_view bytes) {
-  return reinterpret_cast<const unsigned char*>(bytes.data());
-}
-unsigned char* sodium_output(std::string& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
 
 }  // namespace
 
@@ -22,9 +19,9 @@ std::string seal(const LoginKey& key, SealPurpose purpose, std::string_view plai
   const std::uint8_t associated_data = std::to_underlying(purpose);
   std::string sealed(plaintext.size() + kSealOverheadBytes, '\0');
   randombytes_buf(sealed.data(), kSealNonceBytes);
-  crypto_aead_xchacha20poly1305_ietf_encrypt(sodium_output(sealed) + kSealNonceBytes, nullptr,
-                                             sodium_input(plaintext), plaintext.size(), &associated_data, 1,
-                                             nullptr, sodium_input(sealed), key.bytes.data());
+  crypto_aead_xchacha20poly1305_ietf_encrypt(
+      base::writable_unsigned_bytes(sealed) + kSealNonceBytes, nullptr, base::unsigned_bytes(plaintext),
+      plaintext.size(), &associated_data, 1, nullptr, base::unsigned_bytes(sealed), key.bytes.data());
   return sealed;
 }
 
@@ -36,8 +33,8 @@ std::optional<std::string> unseal(const LoginKey& key, SealPurpose purpose, std:
   const std::string_view ciphertext = sealed.substr(kSealNonceBytes);
   std::string plaintext(sealed.size() - kSealOverheadBytes, '\0');
   if (crypto_aead_xchacha20poly1305_ietf_decrypt(
-          sodium_output(plaintext), nullptr, nullptr, sodium_input(ciphertext), ciphertext.size(),
-          &associated_data, 1, sodium_input(sealed), key.bytes.data()) != 0) {
+          base::writable_unsigned_bytes(plaintext), nullptr, nullptr, base::unsigned_bytes(ciphertext),
+          ciphertext.size(), &associated_data, 1, base::unsigned_bytes(sealed), key.bytes.data()) != 0) {
     return std::nullopt;
   }
   return plaintext;
@@ -51,7 +48,7 @@ std::string new_login_secret() {
 
 std::array<std::uint8_t, 32> sha256_of(std::string_view bytes) {
   std::array<std::uint8_t, 32> hash{};
-  crypto_hash_sha256(hash.data(), sodium_input(bytes), bytes.size());
+  crypto_hash_sha256(hash.data(), base::unsigned_bytes(bytes), bytes.size());
   return hash;
 }
 
