@@ -6,6 +6,8 @@
 #include <limits>
 #include <utility>
 
+#include "chat/integrity/column_values.h"
+
 namespace parley::chat {
 namespace {
 
@@ -116,23 +118,12 @@ constexpr auto kEnd = static_cast<ReplicatedTable>(kScannedTables.size());
 
 std::size_t table_index(ReplicatedTable table) { return static_cast<std::size_t>(table); }
 
-std::string_view column_bytes(sqlite3_value* value) {
-  const void* const bytes = sqlite3_value_blob(value);
-  return {static_cast<const char*>(bytes),
-          bytes == nullptr ? 0 : static_cast<std::size_t>(sqlite3_value_bytes(value))};
-}
-
 // Reads each column through its sqlite3_value, which takes less time than two or three sqlite3_column_*()
 // calls. The value is not protected by a mutex, which is safe because only this thread uses the connection.
 std::uint64_t hash_of_current_row(ReplicatedTable table, sqlite3_stmt* row, int columns) {
   RowHash hash(table);
   for (int column = 0; column < columns; ++column) {
-    sqlite3_value* const value = sqlite3_column_value(row, column);
-    if (sqlite3_value_type(value) == SQLITE_INTEGER) {
-      hash.add(std::int64_t{sqlite3_value_int64(value)});
-    } else {
-      hash.add(column_bytes(value));
-    }
+    add_column_to_hash(hash, sqlite3_column_value(row, column));
   }
   return hash.value();
 }
@@ -140,12 +131,7 @@ std::uint64_t hash_of_current_row(ReplicatedTable table, sqlite3_stmt* row, int 
 RowKey key_of_current_row(ReplicatedTable table, sqlite3_stmt* row) {
   RowKey key;
   for (int column = 0; column < key_columns(table); ++column) {
-    sqlite3_value* const value = sqlite3_column_value(row, column);
-    if (sqlite3_value_type(value) == SQLITE_INTEGER) {
-      key.emplace_back(std::int64_t{sqlite3_value_int64(value)});
-    } else {
-      key.emplace_back(std::string(column_bytes(value)));
-    }
+    add_column_to_key(key, sqlite3_column_value(row, column));
   }
   return key;
 }

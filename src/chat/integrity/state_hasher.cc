@@ -5,18 +5,14 @@
 #include <string_view>
 #include <utility>
 
+#include "chat/integrity/column_values.h"
+
 namespace parley::chat {
 namespace {
 
 // The limit on pending requests for a rehash. More requests can arrive while a long
 // rehash is running, and beyond this limit the oldest one is dropped.
 constexpr std::size_t kMaxRehashRequests = 8;
-
-std::string_view bytes_of(sqlite3_value* value) {
-  const void* const bytes = sqlite3_value_blob(value);
-  return {static_cast<const char*>(bytes),
-          bytes == nullptr ? 0 : static_cast<std::size_t>(sqlite3_value_bytes(value))};
-}
 
 // Gives access to the old or the new values of the row that the preupdate hook is reporting.
 class ChangingRow {
@@ -38,11 +34,7 @@ class ChangingRow {
       if (value == nullptr) {
         return std::nullopt;
       }
-      if (sqlite3_value_type(value) == SQLITE_INTEGER) {
-        hash.add(std::int64_t{sqlite3_value_int64(value)});
-      } else {
-        hash.add(bytes_of(value));
-      }
+      add_column_to_hash(hash, value);
     }
     return hash.value();
   }
@@ -53,11 +45,7 @@ class ChangingRow {
       if (value == nullptr) {
         return std::nullopt;
       }
-      if (sqlite3_value_type(value) == SQLITE_INTEGER) {
-        key.emplace_back(std::int64_t{sqlite3_value_int64(value)});
-      } else {
-        key.emplace_back(std::string(bytes_of(value)));
-      }
+      add_column_to_key(key, value);
     }
     return key;
   }

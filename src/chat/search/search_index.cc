@@ -70,10 +70,12 @@ struct AccountToClear {
 
 using Tags = std::vector<std::string>;
 
-// Returns a tag, which is an artificial word that is indexed with a message so that queries can filter by it.
-// `kind` is 'c' for the conversation, 's' for the sender, and 'p' for a participant in a direct conversation.
-// A tag starts with '_', which real words never contain.
-std::string make_tag(char kind, auto id) { return std::string{'_', kind} + std::to_string(id.value()); }
+// A tag is an artificial word that is indexed with a message, so that queries can filter by it. A tag starts
+// with '_', which real words never contain.
+std::string conversation_tag(auto conversation) { return "_c" + std::to_string(conversation.value()); }
+std::string sender_tag(AccountId sender) { return "_s" + std::to_string(sender.value()); }
+// A message in a direct conversation has this tag for each of the conversation's accounts.
+std::string participant_tag(AccountId account) { return "_p" + std::to_string(account.value()); }
 
 // Returns a tag that records how many of a message's files were already deleted when the message was indexed.
 // For example, suppose that two files of a message are deleted by now. If the message's index entry lacks the
@@ -109,7 +111,7 @@ std::vector<AccountId> find_by_display_name(Store& store, std::string_view name)
 // because anyone can choose any display name.
 base::Result<Tags> sender_tags(Store& store, AccountId caller, const std::string& from) {
   if (const auto sender = find_account_by_name(store, from); sender || fold_name(from) == "me") {
-    return Tags{make_tag('s', sender ? sender->id : caller)};
+    return Tags{sender_tag(sender ? sender->id : caller)};
   }
   const std::vector<AccountId> senders = find_by_display_name(store, from);
   if (senders.empty()) {
@@ -121,7 +123,7 @@ base::Result<Tags> sender_tags(Store& store, AccountId caller, const std::string
   }
   Tags tags;
   for (const AccountId sender : senders) {
-    tags.push_back(make_tag('s', sender));
+    tags.push_back(sender_tag(sender));
   }
   return tags;
 }
@@ -145,24 +147,24 @@ RoomId find_room_ignoring_quotes(Store& store, AccountId caller, std::string_vie
 // conversations of the caller.
 base::Result<Tags> conversation_tags(Store& store, AccountId caller, const std::string& in) {
   if (in.empty()) {
-    Tags tags{make_tag('p', caller)};
+    Tags tags{participant_tag(caller)};
     for (const RoomMembership& membership : store.rooms.memberships_of(caller, {}, kNoRowLimit)) {
-      tags.push_back(make_tag('c', membership.room));
+      tags.push_back(conversation_tag(membership.room));
     }
     return tags;
   }
   if (const auto name = check_room_name(in)) {
     if (const RoomId room = store.rooms.find_by_key_for(name->key, caller);
         store.rooms.find_membership(room, caller)) {
-      return Tags{make_tag('c', room)};
+      return Tags{conversation_tag(room)};
     }
   }
   if (const auto peer = find_account_by_name(store, in)) {
     return Tags{
-        make_tag('c', store.conversations.find(pair_of(caller, peer->id)).value_or(ConversationId()))};
+        conversation_tag(store.conversations.find(pair_of(caller, peer->id)).value_or(ConversationId()))};
   }
   if (const RoomId room = find_room_ignoring_quotes(store, caller, in); !room.is_none()) {
-    return Tags{make_tag('c', room)};
+    return Tags{conversation_tag(room)};
   }
   return std::unexpected(
       invalid_search("in:" + in + " matches neither one of your rooms nor an account name."));
@@ -252,10 +254,10 @@ std::optional<SearchEntry> search_entry_of(Store& store, const MessageRow& row) 
     return std::nullopt;
   }
   std::string terms = index_terms(text->words);
-  terms += ' ' + make_tag('c', row.location.conversation) + ' ' + make_tag('s', row.sender);
+  terms += ' ' + conversation_tag(row.location.conversation) + ' ' + sender_tag(row.sender);
   if (!is_room_lane(row.location.lane)) {
     const AccountPair pair = store.conversations.members(row.location.conversation).value_or(AccountPair());
-    terms += ' ' + make_tag('p', pair.low) + ' ' + make_tag('p', pair.high);
+    terms += ' ' + participant_tag(pair.low) + ' ' + participant_tag(pair.high);
   }
   if (text->deleted_files > 0) {
     terms += ' ' + deleted_files_tag(text->deleted_files);
@@ -442,7 +444,7 @@ class SearchIndex::IndexFile {
     }
     std::vector<MessageId> ids;
     FtsQuery query;
-    query.require_any({make_tag('p', next->account)});
+    query.require_any({participant_tag(next->account)});
     shards_.for_each_match(query, {}, next->below, [&ids](MessageId id) {
       ids.push_back(id);
       return ids.size() < kRowsPerClear;
