@@ -20,7 +20,6 @@ class RequestIdGenerator {
   [[nodiscard]] std::string generate();
   // Makes later ids follow the server's clock. The argument comes from an error's `server_time_unix_ms`.
   void set_server_time(std::int64_t server_time_unix_ms);
-  [[nodiscard]] std::int64_t clock_offset_ms() const { return offset_ms_.load(); }
 
  private:
   Clock clock_;

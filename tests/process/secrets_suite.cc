@@ -8,24 +8,17 @@
 #include <cerrno>
 #include <csignal>
 #include <filesystem>
-#include <fstream>
 #include <map>
-#include <sstream>
 #include <string>
 #include <vector>
 
 #include "base/hex.h"
 #include "tests/process/api_cases/test_user.h"
 #include "tests/process/support/cluster.h"
+#include "tests/support/read_file_or_empty.h"
 
 namespace parley::testing {
 namespace {
-
-std::string read_file(const std::filesystem::path& path) {
-  std::ostringstream text;
-  text << std::ifstream(path, std::ios::binary).rdbuf();
-  return text.str();
-}
 
 // Decodes unpadded base64url. Returns an empty string if `text` contains a character outside the base64url
 // alphabet. The length is not checked, and leftover bits are dropped.
@@ -68,7 +61,7 @@ class SecretsSuite : public ::testing::Test {
   [[nodiscard]] std::vector<std::string> files_with(const std::string& needle) const {
     std::vector<std::string> found;
     for (const auto& entry : std::filesystem::recursive_directory_iterator(cluster_.folder())) {
-      if (entry.is_regular_file() && read_file(entry.path()).contains(needle)) {
+      if (entry.is_regular_file() && read_file_or_empty(entry.path()).contains(needle)) {
         found.push_back(entry.path().string());
       }
     }

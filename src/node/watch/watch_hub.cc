@@ -367,11 +367,7 @@ bool WatchHub::send_event(Watch& watch, const chat::SharedEvent& event) {
     }
   }
   if (!was_accepted) {
-    end_watch(
-        watch,
-        base::refused(
-            base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
-            "The client is reading events too slowly. Resume the watch from the last position received."));
+    end_slow_watch(watch);
   }
   return was_accepted;
 }
@@ -392,13 +388,17 @@ bool WatchHub::send_heartbeat(Watch& watch) {
     }
   }
   if (!was_accepted) {
-    end_watch(
-        watch,
-        base::refused(
-            base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
-            "The client is reading events too slowly. Resume the watch from the last position received."));
+    end_slow_watch(watch);
   }
   return was_accepted;
+}
+
+void WatchHub::end_slow_watch(Watch& watch) {
+  end_watch(
+      watch,
+      base::refused(
+          base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
+          "The client is reading events too slowly. Resume the watch from the last position received."));
 }
 
 void WatchHub::send_due_heartbeats() {

@@ -41,6 +41,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/limits.h"
 #include "node/api/chat_node.h"
 #include "node/watch/event_ring.h"
 #include "node/watch/heartbeat_schedule.h"
@@ -55,7 +56,7 @@ struct WatchLimits {
   // resuming watches share. To choose between them, it assumes that a separate query costs as much as
   // scanning this many rows.
   std::size_t individual_replay_cost_rows = 2'000;
-  std::chrono::milliseconds heartbeat_interval{2000};
+  std::chrono::milliseconds heartbeat_interval{base::kWatchHeartbeat_ms};
   // The most typing notices that may wait for delivery. Further notices are dropped.
   std::size_t waiting_typing_notices = 256;
 };
@@ -124,6 +125,7 @@ class WatchHub {
   // Each of these two returns false if the watch has ended.
   bool send_event(Watch& watch, const chat::SharedEvent& event);
   bool send_heartbeat(Watch& watch);
+  void end_slow_watch(Watch& watch);
   void end_watch(Watch& watch, const base::Error& error);
   void mark_ended(Watch& watch);  // Ends the watch without calling its sink.
 

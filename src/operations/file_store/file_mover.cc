@@ -4,7 +4,6 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
 #include <iterator>
 #include <tuple>
@@ -42,6 +41,25 @@ bool all_ask_for(FilePlace place, const MemberReports& reports) {
 
 base::Error move_error(std::string message) {
   return base::refused(base::Code::failed_precondition, "MOVE_BLOCKED", std::move(message));
+}
+
+// Returns the line that is logged when `phase` begins.
+const char* announcement_of(FilePhase phase) {
+  switch (phase) {
+    case FilePhase::on_nodes:
+      return "uploads now go only to the nodes";
+    case FilePhase::copying_out:
+      return "copying the files to the file store";
+    case FilePhase::freeing:
+      return "the file store has all files, so the nodes delete their copies";
+    case FilePhase::in_store:
+      return "files are now kept in the file store";
+    case FilePhase::copying_back:
+      return "copying the files from the file store to the nodes";
+    case FilePhase::emptying:
+      return "deleting this cluster's objects from the file store";
+  }
+  std::unreachable();
 }
 
 }  // namespace
@@ -145,12 +163,6 @@ FileMover::Step FileMover::step() {
 }
 
 FileMover::Step FileMover::enter_phase(View view, FilePhase phase) {
-  constexpr std::array kAnnouncements = {"uploads now go only to the nodes",
-                                         "copying the files to the file store",
-                                         "the file store has all files, so the nodes delete their copies",
-                                         "files are now kept in the file store",
-                                         "copying the files from the file store to the nodes",
-                                         "deleting this cluster's objects from the file store"};
   view.record.phase = phase;
   view.record.copied_through = {};
   if (phase == FilePhase::copying_out) {
@@ -163,7 +175,7 @@ FileMover::Step FileMover::enter_phase(View view, FilePhase phase) {
   if (const auto written = cluster_.write(view); !written) {
     return std::unexpected(written.error());
   }
-  spdlog::info("{}", kAnnouncements.at(std::to_underlying(phase)));
+  spdlog::info("{}", announcement_of(phase));
   return Next::at_once;
 }
 

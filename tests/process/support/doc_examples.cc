@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "base/ensure.h"
+#include "tests/support/read_file_or_empty.h"
 
 namespace parley::testing {
 namespace {
@@ -50,12 +51,6 @@ std::string normalize_output(const std::string& text) {
   normalized = std::regex_replace(normalized, uuid, "\"UUID\"");
   normalized = std::regex_replace(normalized, number_string, "\"0\"");
   return std::regex_replace(normalized, age, "\"ageMs\":0");
-}
-
-std::string read_file(const std::filesystem::path& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  return text.str();
 }
 
 }  // namespace
@@ -100,7 +95,7 @@ std::vector<std::string> run_doc_commands(const std::vector<DocCommand>& command
   [[maybe_unused]] const int status = std::system(bash.c_str());
   std::vector<std::string> printed;
   for (std::size_t i = 0; i < commands.size(); ++i) {
-    printed.push_back(read_file(file(i)));
+    printed.push_back(read_file_or_empty(file(i)));
   }
   return printed;
 }

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <chrono>
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -24,8 +23,6 @@ class RawApi {
                                                              const std::string& bytes,
                                                              std::chrono::milliseconds limit) = 0;
 };
-
-using RawApiFactory = std::function<std::unique_ptr<RawApi>(const Cluster&, int node)>;
 
 [[nodiscard]] std::unique_ptr<RawApi> raw_grpc_api(const Cluster& cluster, int node);
 
