@@ -3,6 +3,7 @@
 #   parley_library(parley_raft SOURCES core.cc DEPENDS parley_base)   a layer, as a static library
 #   parley_program(parleyd SOURCES main.cc DEPENDS parley_gateway)    a program, at build/<preset>/parleyd
 #   parley_test(raft_quorum_test SOURCES quorum_test.cc DEPENDS parley_raft [LABELS unit] [TIMEOUT 60])
+#   parley_python_suite(login_suite.py DEPENDS parley parleyd TIMEOUT 300 [IMPORTS_FROM operating])
 #
 # DEPENDS may name any target: parley_*, fmt::fmt, SQLiteCpp, PkgConfig::sodium, PkgConfig::readline ...
 # A test has the label unit (the default), sim, process or long. Its folder's name, such as raft, is a further label.
@@ -133,6 +134,23 @@ function(parley_register_test name)
       add_dependencies(tests_${label} ${name})
     endif()
   endforeach()
+endfunction()
+
+# Registers a Python file as a process suite, which is named after the file. DEPENDS lists the targets that the suite
+# needs. IMPORTS_FROM lists the folders in tests/ whose modules the suite imports, apart from its own folder. The path
+# of Python is fixed, because only Debian's own Python finds Debian's modules.
+function(parley_python_suite file)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "DEPENDS;IMPORTS_FROM")
+  cmake_path(GET file STEM name)
+  add_custom_target(${name})
+  add_dependencies(${name} ${arg_DEPENDS})
+  set(command /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${file})
+  if(arg_IMPORTS_FROM)
+    list(TRANSFORM arg_IMPORTS_FROM PREPEND ${parley_root}/tests/)
+    list(JOIN arg_IMPORTS_FROM ":" python_path)
+    list(PREPEND command env PYTHONPATH=${python_path})
+  endif()
+  parley_register_test(${name} COMMAND ${command} LABELS process TIMEOUT ${arg_TIMEOUT})
 endfunction()
 
 # parley_use_real_password_cost(SUITE…): runs the suites without the library that makes password hashing cheap.

@@ -16,8 +16,16 @@ add_custom_target(peers_generated_headers DEPENDS ${generated})
 add_dependencies(parley_generated_headers peers_generated_headers)
 
 parley_program(peer_load
-  SOURCES main.cc closed_loop.cc workload.cc grpc_connection.cc lean_grpc_target.cc stock_grpc_target.cc
-    parley_target.cc etcd_target.cc rabbitmq_target.cc
+  SOURCES
+    closed_loop.cc
+    etcd_target.cc
+    grpc_connection.cc
+    lean_grpc_target.cc
+    main.cc
+    parley_target.cc
+    rabbitmq_target.cc
+    stock_grpc_target.cc
+    workload.cc
   DEPENDS bench_http2_client peers_etcd_proto parley_base parley_proto_grpc parley_args fmt::fmt)
 target_include_directories(peer_load PRIVATE ${PROJECT_SOURCE_DIR}/bench)
 pkg_check_modules(rabbitmq QUIET IMPORTED_TARGET librabbitmq)

@@ -5,9 +5,19 @@ target_link_libraries(parley_cli_runner PUBLIC parley_options parley_base fmt::f
 
 parley_test(parley_cli_unit_test
   SOURCES
-    bench_report_test.cc chat_transcript_test.cc cli_context_test.cc cluster_status_test.cc
-    interrupt_handler_test.cc line_layout_test.cc message_format_test.cc network_probes_test.cc
-    notification_rules_test.cc profile_test.cc progress_test.cc setup_plan_test.cc unreadable_keys_test.cc
+    bench_report_test.cc
+    chat_transcript_test.cc
+    cli_context_test.cc
+    cluster_status_test.cc
+    interrupt_handler_test.cc
+    line_layout_test.cc
+    message_format_test.cc
+    network_probes_test.cc
+    notification_rules_test.cc
+    profile_test.cc
+    progress_test.cc
+    setup_plan_test.cc
+    unreadable_keys_test.cc
     value_parsers_test.cc
   DEPENDS parley_cli)
 
@@ -17,15 +27,22 @@ parley_test(parley_demo_test
 
 parley_test(parley_cli_test
   SOURCES
-    basic_commands_test.cc chat_screen_test.cc open_command_test.cc text_and_password_input_test.cc
+    basic_commands_test.cc
+    chat_screen_test.cc
+    open_command_test.cc
+    text_and_password_input_test.cc
   DEPENDS parley_scripted_server parley_cli_runner parley_proto parley_tls)
 add_dependencies(parley_cli_test parley)
 
 # Tests of the behaviour that scripts rely on: write outcomes, JSON output and input validation.
 parley_test(parley_cli_contract_test
   SOURCES
-    bench_command_test.cc input_validation_test.cc interrupted_command_test.cc json_output_test.cc
-    profile_errors_test.cc write_outcome_test.cc
+    bench_command_test.cc
+    input_validation_test.cc
+    interrupted_command_test.cc
+    json_output_test.cc
+    profile_errors_test.cc
+    write_outcome_test.cc
   DEPENDS parley_scripted_server parley_cli_runner parley_proto TIMEOUT 240)
 add_dependencies(parley_cli_contract_test parley)
 
@@ -34,7 +51,4 @@ parley_test(parley_cli_cluster_test
   DEPENDS parley_cli_runner parley_gateway parley_test_service)
 add_dependencies(parley_cli_cluster_test parley)
 
-add_custom_target(team_commands_suite)
-add_dependencies(team_commands_suite parley parleyd)
-parley_register_test(team_commands_suite COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/team_commands_suite.py
-  LABELS process TIMEOUT 300)
+parley_python_suite(team_commands_suite.py DEPENDS parley parleyd TIMEOUT 300)

@@ -4,9 +4,18 @@ target_link_libraries(parley_http_connection PUBLIC parley_options)
 
 parley_test(gateway_test
   SOURCES
-    connect_streams_test.cc connect_unary_test.cc file_downloads_test.cc gzip_test.cc http1_limits_test.cc
-    idle_stream_reset_filter_test.cc incoming_hooks_test.cc origin_policy_test.cc reverse_proxy_test.cc
-    scheduling_test.cc unread_responses_test.cc web_app_server_test.cc
+    connect_streams_test.cc
+    connect_unary_test.cc
+    file_downloads_test.cc
+    gzip_test.cc
+    http1_limits_test.cc
+    idle_stream_reset_filter_test.cc
+    incoming_hooks_test.cc
+    origin_policy_test.cc
+    reverse_proxy_test.cc
+    scheduling_test.cc
+    unread_responses_test.cc
+    web_app_server_test.cc
   DEPENDS parley_gateway parley_test_service parley_http_connection ZLIB::ZLIB)
 parley_test(gateway_grpc_test
   SOURCES admin_socket_test.cc grpc_test.cc readiness_test.cc

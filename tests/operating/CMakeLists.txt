@@ -9,10 +9,7 @@ if(TARGET parley_installed)
   list(APPEND suites package_suite)
 endif()
 foreach(suite IN LISTS suites)
-  add_custom_target(${suite})
-  add_dependencies(${suite} parley parleyd)
-  parley_register_test(${suite} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${suite}.py
-    LABELS process TIMEOUT 400)
+  parley_python_suite(${suite}.py DEPENDS parley parleyd TIMEOUT 400)
 endforeach()
 if(TARGET parley_installed)
   add_dependencies(package_suite parley_installed)
@@ -40,19 +37,12 @@ register_watch_failover_test(watchers_of_the_leader_resume_elsewhere long)
 add_subdirectory(preloads)
 add_dependencies(tls_suite parley_exit_preload parley_stalled_unlink_preload)
 
-# Registers FOLDER/SUITE.py, which may import the fixtures of this folder. Any further arguments are targets that the
-# suite needs.
-function(register_suite_in_folder folder suite)
-  add_custom_target(${suite})
-  add_dependencies(${suite} parley parleyd ${ARGN})
-  parley_register_test(${suite}
-    COMMAND env PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}
-      /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/${suite}.py
-    LABELS process TIMEOUT 400)
-endfunction()
-register_suite_in_folder(erasure purge_suite parley_fault_preload)
-register_suite_in_folder(file_store file_store_suite)
+parley_python_suite(erasure/purge_suite.py
+  DEPENDS parley parleyd parley_fault_preload IMPORTS_FROM operating TIMEOUT 400)
+parley_python_suite(file_store/file_store_suite.py DEPENDS parley parleyd IMPORTS_FROM operating TIMEOUT 400)
 if(PARLEY_SANITIZER STREQUAL "")
-  register_suite_in_folder(erasure erasure_suite parley_fault_preload)
-  register_suite_in_folder(snapshots snapshot_cost_suite parley_count_preload)
+  parley_python_suite(erasure/erasure_suite.py
+    DEPENDS parley parleyd parley_fault_preload IMPORTS_FROM operating TIMEOUT 400)
+  parley_python_suite(snapshots/snapshot_cost_suite.py
+    DEPENDS parley parleyd parley_count_preload IMPORTS_FROM operating TIMEOUT 400)
 endif()

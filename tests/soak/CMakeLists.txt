@@ -1,6 +1,8 @@
 # Soak tests with real processes, run by `./dev soak members`, `faults` and `history`. A short version of each is also part
 # of the regular tests.
-add_library(parley_soak STATIC support/chat_model.cc support/mixed_workload.cc support/file_corruption.cc support/history.cc support/history_checker.cc support/soak_run.cc)
+add_library(parley_soak STATIC
+  support/chat_model.cc support/file_corruption.cc support/history.cc support/history_checker.cc
+  support/mixed_workload.cc support/soak_run.cc)
 target_link_libraries(parley_soak PUBLIC parley_process_fixture)
 
 parley_test(soak_history_checker_test SOURCES history_checker_test.cc DEPENDS parley_soak)
