@@ -74,7 +74,7 @@ run_playwright() { npm_run e2e "${@:2}" --output "$PWD/build/web/e2e/$1"; }
 # runs the tests of single views, which use a scripted model instead of a cluster.
 test_core_browser_spec() { run_playwright journey "$core_browser_spec" --grep-invert @long; }
 test_other_browser_specs() { run_playwright other --grep-invert "@long|$core_browser_spec"; }
-test_views_and_long_browser_specs() { npm_run test:look && run_playwright long --grep @long; }
+test_views_and_long_browser_specs() { npm_run test:views && run_playwright long --grep @long; }
 
 # Runs one end-to-end test of the web app in WebKit, Safari's engine. The command names /usr/bin/python3, because the
 # first python3 on the PATH may be another installation, which would not find Debian's Selenium package.

@@ -5,7 +5,7 @@ export default defineConfig({
   test: {
     setupFiles: ['test/node_18.ts'],
     include: ['test/**/*.test.ts', 'test/**/*.test.tsx'],
-    exclude: ['test/look/**'],
+    exclude: ['test/views/**'],
     environment: 'node',
     testTimeout: 120_000,
   },

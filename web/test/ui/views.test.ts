@@ -7,7 +7,7 @@ import { fragmentOf, parseRoute } from '../../src/ui/state/routes';
 import { bannerText, tabTitle, waitingText } from '../../src/ui/text/labels';
 import { nextUnread } from '../../src/ui/sidebar/sections';
 import { selectedIndex, matchingRows, patternTest } from '../../src/ui/text/name_matching';
-import { clusterView } from '../look/scripted_app';
+import { clusterView } from '../views/scripted_app';
 
 const row = (peer: string, unread = 0): ConversationRow => ({
   key: peer,

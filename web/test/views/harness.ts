@@ -56,8 +56,8 @@ async function serve(folder: string): Promise<Server> {
 }
 
 export async function createHarness(): Promise<Harness> {
-  const folder = mkdtempSync(join(tmpdir(), 'parley-look-'));
-  const input = join(web, 'test/look/index.html');
+  const folder = mkdtempSync(join(tmpdir(), 'parley-views-'));
+  const input = join(web, 'test/views/index.html');
   await build({
     root: web,
     configFile: false,
@@ -89,7 +89,7 @@ export async function createHarness(): Promise<Harness> {
       page.on('pageerror', (error) => {
         messages.push(error.message);
       });
-      await page.goto(`${origin}/test/look/index.html${scene}`);
+      await page.goto(`${origin}/test/views/index.html${scene}`);
       await page.waitForSelector('.shell, .login');
       // The conversation pane and the cluster pane are loaded on demand, so wait until they appear.
       if (scene.includes('#/with/')) await page.waitForSelector('.message', { state: 'attached' });

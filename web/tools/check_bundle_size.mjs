@@ -1,4 +1,4 @@
-// Usage: weigh.mjs [DIST]
+// Usage: check_bundle_size.mjs [DIST]
 //
 // Prints the size of each built file, uncompressed and compressed as a node serves it. Fails if the gzipped
 // files of the first view together exceed `budget_bytes`. e2e/download_size.spec.ts checks that a browser can
