@@ -157,7 +157,7 @@ std::expected<Configuration, std::string> decode_configuration(std::string_view 
   return configuration;
 }
 
-std::expected<BootstrapRecord, std::string> decode_founding(std::string_view bytes) {
+std::expected<BootstrapRecord, std::string> decode_bootstrap_record(std::string_view bytes) {
   base::ByteReader reader(bytes);
   if (reader.take<std::uint8_t>() != kBootstrapLayout) {
     return std::unexpected("the bootstrap entry has an unknown format");
@@ -185,7 +185,7 @@ std::expected<BootstrapRecord, std::string> decode_founding(std::string_view byt
 std::expected<std::optional<Configuration>, std::string> configuration_of(const Entry& entry) {
   Configuration configuration;
   if (entry.kind == EntryKind::founding) {
-    auto record = decode_founding(entry.data.view());
+    auto record = decode_bootstrap_record(entry.data.view());
     if (!record) {
       return std::unexpected(record.error());
     }

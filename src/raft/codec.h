@@ -17,10 +17,15 @@ namespace parley::raft {
 // The decoders accept untrusted input. They check every length, reject trailing bytes, and describe the
 // problem in the error.
 [[nodiscard]] std::expected<Configuration, std::string> decode_configuration(std::string_view bytes);
-[[nodiscard]] std::expected<BootstrapRecord, std::string> decode_founding(std::string_view bytes);
+[[nodiscard]] std::expected<BootstrapRecord, std::string> decode_bootstrap_record(std::string_view bytes);
 
 // Returns the configuration that `entry` holds, or nullopt if its kind holds none. Returns an error if the
 // data does not decode or fails validate() in membership.h.
 [[nodiscard]] std::expected<std::optional<Configuration>, std::string> configuration_of(const Entry& entry);
+
+// The name of the 0.1 releases (see deprecated.h).
+[[nodiscard]] inline std::expected<BootstrapRecord, std::string> decode_founding(std::string_view bytes) {
+  return decode_bootstrap_record(bytes);
+}
 
 }  // namespace parley::raft

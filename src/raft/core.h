@@ -133,7 +133,7 @@ class Core {
   // Starts as a follower from the recovered `log`. `applied` is the last index that the state machine has
   // applied, and must be at least the compaction point. Committed entries after `applied` are delivered again
   // in Output::committed. If the log is empty, the core neither votes nor campaigns until it gets entry 1,
-  // from found() or from a leader (docs/protocol.md, rule 1).
+  // from bootstrap() or from a leader (docs/protocol.md, rule 1).
   Core(Config config, RecoveredLog log, Index applied);
   Core(const Core& other);
   Core& operator=(const Core& other);
@@ -145,7 +145,7 @@ class Core {
 
   // Bootstraps a new cluster by appending entry 1 to the empty log. The caller must ensure that every member
   // named in `record` either appends the same entry or waits to receive it.
-  void found(const BootstrapRecord& record);
+  void bootstrap(const BootstrapRecord& record);
 
   // Processes a message from a peer.
   //
@@ -230,7 +230,7 @@ class Core {
   // If `allowed` is true, followers learn a new commit index from the next append or heartbeat, and not from
   // a separate message. Use this when more proposals are about to follow. A commit that removes a member, or
   // that ends this leader's role as a voter, is always sent at once.
-  void commit_news_may_wait(bool allowed);
+  void may_defer_commit_notice(bool allowed);
 
   // Starts a pre-vote without waiting for the election timeout. While is_disk_behind() is true, the pre-vote
   // is postponed. Does nothing in any of these cases:
@@ -278,6 +278,10 @@ class Core {
 
   // Exposes the internal state, for diagnostics/invariants.h and diagnostics/describe.h.
   [[nodiscard]] const CoreState& machine() const { return *state_; }
+
+  // The names of the 0.1 releases (see deprecated.h).
+  void found(const BootstrapRecord& record) { bootstrap(record); }
+  void commit_news_may_wait(bool allowed) { may_defer_commit_notice(allowed); }
 
  private:
   std::unique_ptr<CoreState> state_;

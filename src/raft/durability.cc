@@ -8,7 +8,7 @@
 #include "raft/index_math.h"
 
 namespace parley::raft {
-bool says_it_all(const Message& later, const Message& earlier) {
+bool supersedes(const Message& later, const Message& earlier) {
   if (later.to != earlier.to || later.term != earlier.term) {
     return false;
   }
@@ -46,7 +46,7 @@ std::optional<Index> Durability::finish_batch(std::uint64_t number) {
 
 void Durability::hold(Message message, bool needs_batch) {
   const std::uint64_t batch = needs_batch ? last_batch_ + 1 : last_batch_;
-  if (!held_.empty() && held_.back().batch == batch && says_it_all(message, held_.back().message)) {
+  if (!held_.empty() && held_.back().batch == batch && supersedes(message, held_.back().message)) {
     held_.back().message = std::move(message);
     return;
   }
@@ -56,7 +56,7 @@ void Durability::hold(Message message, bool needs_batch) {
 std::vector<Message> Durability::release() {
   std::vector<Message> released;
   while (!held_.empty() && held_.front().batch <= finished_batch_) {
-    if (!released.empty() && says_it_all(held_.front().message, released.back())) {
+    if (!released.empty() && supersedes(held_.front().message, released.back())) {
       released.pop_back();
     }
     released.push_back(std::move(held_.front().message));

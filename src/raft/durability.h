@@ -28,7 +28,7 @@ namespace parley::raft {
 // - Both acknowledge appends, and `later` reaches at least as far.
 // - Both are heartbeat responses whose `round` field is 0. Such a response does not confirm a heartbeat, and
 //   only informs a stale leader of the sender's newer term.
-[[nodiscard]] bool says_it_all(const Message& later, const Message& earlier);
+[[nodiscard]] bool supersedes(const Message& later, const Message& earlier);
 
 class Durability {
  public:
@@ -46,7 +46,7 @@ class Durability {
   // Holds `message` until all changes made so far are stored. If `needs_batch` is true, some changes are not
   // in a batch yet, so `message` waits for the next batch that will be started. Otherwise `message` waits for
   // the batch that was started last. `message` replaces the most recently held message if both wait for the
-  // same batch and `message` makes the held message redundant (see says_it_all()).
+  // same batch and `message` makes the held message redundant (see supersedes()).
   void hold(Message message, bool needs_batch);
   // Removes and returns the held messages whose batch is stored, in order.
   [[nodiscard]] std::vector<Message> release();
@@ -74,5 +74,10 @@ class Durability {
   std::deque<Batch> in_flight_;
   std::deque<Held> held_;
 };
+
+// The name of the 0.1 releases (see deprecated.h).
+[[nodiscard]] inline bool says_it_all(const Message& later, const Message& earlier) {
+  return supersedes(later, earlier);
+}
 
 }  // namespace parley::raft

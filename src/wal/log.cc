@@ -49,7 +49,8 @@ void ensure_readable(const raft::Entry& entry) {
     base::ensure(raft::decode_configuration(entry.data.view()).has_value(),
                  "a configuration entry must be decodable");
   } else if (entry.kind == raft::EntryKind::founding) {
-    base::ensure(raft::decode_founding(entry.data.view()).has_value(), "a bootstrap entry must be decodable");
+    base::ensure(raft::decode_bootstrap_record(entry.data.view()).has_value(),
+                 "a bootstrap entry must be decodable");
   }
 }
 

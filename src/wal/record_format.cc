@@ -151,7 +151,7 @@ Decoded<raft::CompactionPoint> read_compaction(base::ByteReader& reader) {
   point.configuration = std::move(*decoded);
   point.state_file = name;
   if (has_bootstrap_record) {
-    auto decoded_bootstrap = raft::decode_founding(bootstrap_record);
+    auto decoded_bootstrap = raft::decode_bootstrap_record(bootstrap_record);
     if (!decoded_bootstrap) {
       return invalid("invalid compaction point: " + decoded_bootstrap.error());
     }

@@ -406,7 +406,7 @@ LogIndex::UpdateResult LogRecovery::apply_entry(const ScannedSegment& scanned, c
     }
     configurations_.push_back({.index = entry->index, .configuration = std::move(*configuration)});
   } else if (entry->kind == raft::EntryKind::founding) {
-    auto bootstrap_record = raft::decode_founding(entry->data.view());
+    auto bootstrap_record = raft::decode_bootstrap_record(entry->data.view());
     if (!bootstrap_record) {
       return std::unexpected(bootstrap_record.error());
     }

@@ -32,8 +32,8 @@ BootstrapRecord example_bootstrap_record() {
 TEST(Codec, RoundTripsConfigurationAndBootstrapRecord) {
   EXPECT_EQ(decode_configuration(encode(Configuration{})), Configuration{});
   EXPECT_EQ(decode_configuration(encode(joint_configuration())), joint_configuration());
-  EXPECT_EQ(decode_founding(encode(example_bootstrap_record())), example_bootstrap_record());
-  EXPECT_EQ(decode_founding(encode(BootstrapRecord{})), BootstrapRecord{});
+  EXPECT_EQ(decode_bootstrap_record(encode(example_bootstrap_record())), example_bootstrap_record());
+  EXPECT_EQ(decode_bootstrap_record(encode(BootstrapRecord{})), BootstrapRecord{});
 }
 
 // This layout is stored on disk, so it must match docs/log-format.md byte for byte.
@@ -68,9 +68,9 @@ TEST(Codec, RejectsTruncatedAndExtendedInput) {
   EXPECT_FALSE(decode_configuration(configuration + '\0'));
   const std::string encoded = encode(example_bootstrap_record());
   for (std::size_t size = 0; size < encoded.size(); ++size) {
-    EXPECT_FALSE(decode_founding(encoded.substr(0, size))) << size;
+    EXPECT_FALSE(decode_bootstrap_record(encoded.substr(0, size))) << size;
   }
-  EXPECT_FALSE(decode_founding(encoded + '\0'));
+  EXPECT_FALSE(decode_bootstrap_record(encoded + '\0'));
 }
 
 TEST(Codec, RejectsUnsortedListsAndZeroIds) {
@@ -93,7 +93,7 @@ TEST(Codec, MutatedBytesAreRejectedOrEncodeBackUnchanged) {
     if (random() % 4 == 0) {
       bytes.resize(random() % (bytes.size() + 8));
     }
-    if (const auto value = decode_founding(bytes)) {
+    if (const auto value = decode_bootstrap_record(bytes)) {
       ++decoded;
       EXPECT_EQ(encode(*value), bytes);
     }

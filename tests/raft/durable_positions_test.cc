@@ -21,8 +21,8 @@ TEST(DurablePositions, DetectsLogBehindRecordedPosition) {
   EXPECT_TRUE(positions.has_lost(member(1), Term(1), Index(90))) << "the member's term has decreased";
   // A shorter log in a later term is no rollback. A new leader may have overwritten uncommitted entries.
   EXPECT_FALSE(positions.has_lost(member(1), Term(3), Index(4)));
-  positions.hear({durable_position(1, 2, 9), durable_position(2, 1, 1)});
-  positions.hear({durable_position(1, 1, 40)});
+  positions.merge({durable_position(1, 2, 9), durable_position(2, 1, 1)});
+  positions.merge({durable_position(1, 1, 40)});
   EXPECT_TRUE(positions.has_lost(member(1), Term(2), Index(8)));
   EXPECT_FALSE(positions.has_lost(member(1), Term(2), Index(9)));
   EXPECT_FALSE(positions.has_lost(member(1, 77), Term(1), Index(1))) << "a different incarnation";
@@ -35,7 +35,7 @@ TEST(DurablePositions, ForgetsNonMembers) {
   const Core core(Config{.self = member(1)}, std::move(log), Index(5));
   DurablePositions positions(
       member(1), {durable_position(1, 2, 5), durable_position(3, 2, 5), durable_position(4, 2, 5)});
-  positions.look(core);
+  positions.observe(core);
   EXPECT_EQ(positions.all(), (std::vector{durable_position(1, 2, 5), durable_position(3, 2, 5)}));
 }
 

@@ -103,7 +103,7 @@ TEST_F(MembershipPolicyTest, RejectsNewIncarnationWhileOldIsAlive) {
   cluster.start_empty("2@9");
   cluster.tick(100);
   EXPECT_EQ(cluster.members(), "1 2 3");
-  EXPECT_EQ(cluster.join_results.at("2@9"), refused(PolicyError::id_lives));
+  EXPECT_EQ(cluster.join_results.at("2@9"), refused(PolicyError::id_in_use));
   EXPECT_EQ(cluster.changes, 0);
 }
 
@@ -295,7 +295,7 @@ TEST_F(MembershipPolicyTest, RejectsInvalidAdminOperationsWithReason) {
   ASSERT_TRUE(cluster.run_operation(remove(2)).has_value());
   ASSERT_TRUE(wait_for_members(cluster, "1"));
   EXPECT_EQ(cluster.run_operation(remove(1, true)), refused(PolicyError::only_voter));
-  EXPECT_EQ(cluster.run_operation(transfer(cluster, 0)), refused(PolicyError::nobody_fit));
+  EXPECT_EQ(cluster.run_operation(transfer(cluster, 0)), refused(PolicyError::no_eligible_voter));
 }
 
 TEST_F(MembershipPolicyTest, NewLeaderDefersOperationsUntilItKnowsWhetherAPeerResponds) {

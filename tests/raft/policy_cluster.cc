@@ -117,7 +117,7 @@ void PolicyCluster::request_join(const std::string& name) {
     if (core(leader_name).role() != Role::leader) {
       continue;
     }
-    const PolicyResult result = policy.take_in(core(leader_name), applicant);
+    const PolicyResult result = policy.admit(core(leader_name), applicant);
     join_results.insert_or_assign(name, result);
     if (result && *result) {
       carry_out(leader_name, **result);

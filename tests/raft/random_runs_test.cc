@@ -324,7 +324,7 @@ class RandomRun {
       return fmt::format("{} {}", random_.below(2) == 0 ? "step-down" : "may-campaign", name);
     }
     if (dice < 991) {
-      return fmt::format("commit-news-may-wait {} allowed={}", name, random_.below(2) == 0);
+      return fmt::format("may-defer-commit-notice {} allowed={}", name, random_.below(2) == 0);
     }
     return "fetch " + name;
   }

@@ -9,7 +9,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <sstream>
 #include <stdexcept>
 #include <utility>
 
@@ -20,135 +19,6 @@
 #include "raft/internal/core_state.h"
 
 namespace parley::raft::testing {
-namespace {
-
-// Parses "3" or "3@2" as a node id and an incarnation. The incarnation defaults to 1.
-Member parse_member(const std::string& word) {
-  const std::size_t at = word.find('@');
-  return {.id = NodeId(static_cast<std::uint32_t>(std::stoul(word.substr(0, at)))),
-          .incarnation = Incarnation(at == std::string::npos ? 1 : std::stoull(word.substr(at + 1)))};
-}
-
-std::vector<std::string> split(const std::string& text, char separator) {
-  std::vector<std::string> parts;
-  std::istringstream in(text);
-  for (std::string part; std::getline(in, part, separator);) {
-    parts.push_back(part);
-  }
-  return parts;
-}
-
-std::vector<Member> parse_members(const std::string& text) {
-  std::vector<Member> members;
-  for (const std::string& word : split(text, ',')) {
-    members.push_back(parse_member(word));
-  }
-  return members;
-}
-
-Configuration parse_configuration(const Command& command) {
-  return {.voters = parse_members(command.text("voters", "")),
-          .learners = parse_members(command.text("learners", "")),
-          .leaves_joint_by_itself = command.text("auto", "true") == "true"};
-}
-
-FlowConfig parse_flow(const Command& command, FlowConfig flow) {
-  flow.max_append_entries = command.number("max_append_entries", flow.max_append_entries);
-  flow.max_append_size_bytes = command.number("max_append_size_bytes", flow.max_append_size_bytes);
-  flow.max_inflight_appends = command.number("max_inflight_appends", flow.max_inflight_appends);
-  flow.max_inflight_bytes = command.number("max_inflight_bytes", flow.max_inflight_bytes);
-  flow.max_uncommitted_bytes = command.number("max_uncommitted_bytes", flow.max_uncommitted_bytes);
-  flow.max_cached_bytes = command.number("max_cached_bytes", flow.max_cached_bytes);
-  flow.max_unapplied_bytes = command.number("max_unapplied_bytes", flow.max_unapplied_bytes);
-  flow.max_pending_reads = command.number("max_pending_reads", flow.max_pending_reads);
-  return flow;
-}
-
-}  // namespace
-
-Command Command::parse(const std::string& line) {
-  Command command;
-  std::istringstream in(line);
-  in >> command.name;
-  for (std::string word; in >> word;) {
-    const std::size_t equals = word.find('=');
-    if (equals == std::string::npos) {
-      command.words.push_back(word);
-    } else {
-      command.options[word.substr(0, equals)] = word.substr(equals + 1);
-    }
-  }
-  return command;
-}
-
-std::string Command::text(const std::string& key, const std::string& fallback) const {
-  const auto found = options.find(key);
-  return found == options.end() ? fallback : found->second;
-}
-
-std::uint64_t Command::number(const std::string& key, std::uint64_t fallback) const {
-  const auto found = options.find(key);
-  return found == options.end() ? fallback : std::stoull(found->second);
-}
-
-void ScriptDisk::store(const StorageBatch& batch) {
-  if (batch.hard_state) {
-    hard_state = *batch.hard_state;
-  }
-  if (batch.installed) {
-    const bool keeps = std::ranges::any_of(entries_, [&](const Entry& entry) {
-      return entry.index == batch.installed->index && entry.term == batch.installed->term;
-    });
-    if (!keeps) {
-      entries_.clear();
-    }
-    compact(*batch.installed);
-  }
-  for (const Entry& entry : batch.entries) {
-    std::erase_if(entries_, [&](const Entry& old) { return old.index >= entry.index; });
-    entries_.push_back(entry);
-  }
-}
-
-void ScriptDisk::compact(const CompactionPoint& point) {
-  std::erase_if(entries_, [&](const Entry& entry) { return entry.index <= point.index; });
-  compaction = point;
-}
-
-RecoveredLog ScriptDisk::recover(std::size_t cached_entries) const {
-  RecoveredLog log{.hard_state = hard_state, .compaction = compaction, .last = compaction.index};
-  for (const Entry& entry : entries_) {
-    if (log.terms.empty() || log.terms.back().term != entry.term) {
-      log.terms.push_back({.first = entry.index, .term = entry.term});
-    }
-    if (auto configuration = configuration_of(entry); configuration && *configuration) {
-      log.configurations.push_back({.index = entry.index, .configuration = **configuration});
-    }
-    log.last = entry.index;
-  }
-  const std::size_t count = std::min(cached_entries, entries_.size());
-  log.entries.assign(entries_.end() - static_cast<std::ptrdiff_t>(count), entries_.end());
-  return log;
-}
-
-std::vector<Entry> ScriptDisk::read(Index first, std::size_t max_size_bytes) const {
-  std::vector<Entry> found;
-  std::size_t size_bytes = 0;
-  for (const Entry& entry : entries_) {
-    if (entry.index < first) {
-      continue;
-    }
-    size_bytes += entry_size_bytes(entry);
-    if (!found.empty() && size_bytes > max_size_bytes) {
-      break;
-    }
-    found.push_back(entry);
-  }
-  if (!found.empty() && found.front().index != first) {
-    found.clear();
-  }
-  return found;
-}
 
 const std::map<std::string, ScriptedCluster::Handler>& ScriptedCluster::handlers() {
   static const std::map<std::string, Handler> kHandlers = {
@@ -161,10 +31,10 @@ const std::map<std::string, ScriptedCluster::Handler>& ScriptedCluster::handlers
       {"forget-leader", &ScriptedCluster::call},
       {"step-down", &ScriptedCluster::call},
       {"may-campaign", &ScriptedCluster::call},
-      {"commit-news-may-wait", &ScriptedCluster::call},
+      {"may-defer-commit-notice", &ScriptedCluster::call},
       {"transfer", &ScriptedCluster::call},
       {"read", &ScriptedCluster::call},
-      {"found", &ScriptedCluster::call},
+      {"bootstrap", &ScriptedCluster::call},
       {"propose", &ScriptedCluster::propose},
       {"propose-configuration", &ScriptedCluster::propose_configuration},
       {"tick", &ScriptedCluster::tick},
@@ -364,8 +234,8 @@ std::string ScriptedCluster::call(const Command& command) {
   if (command.name == "step-down") {
     called.step_down();
   }
-  if (command.name == "commit-news-may-wait") {
-    called.commit_news_may_wait(command.text("allowed", "true") == "true");
+  if (command.name == "may-defer-commit-notice") {
+    called.may_defer_commit_notice(command.text("allowed", "true") == "true");
   }
   if (command.name == "may-campaign") {
     called.may_campaign(command.text("allowed", "true") == "true");
@@ -378,11 +248,11 @@ std::string ScriptedCluster::call(const Command& command) {
     reads_[{command.words.at(0), id}] = committed_.empty() ? Index() : committed_.rbegin()->first;
     called.read(id);
   }
-  if (command.name == "found") {
+  if (command.name == "bootstrap") {
     Configuration configuration = parse_configuration(command);
     configuration.leaves_joint_by_itself = false;
     bootstrap_record_ = {.configuration = configuration, .state_seed = std::string(32, 's')};
-    called.found(bootstrap_record_);
+    called.bootstrap(bootstrap_record_);
   }
   return "";
 }

@@ -15,38 +15,10 @@
 #include <vector>
 
 #include "raft/core.h"
+#include "script_command.h"
+#include "script_disk.h"
 
 namespace parley::raft::testing {
-
-// One parsed line of a script, in the form `name positional... key=value...`.
-struct Command {
-  std::string name;
-  std::vector<std::string> words;
-  std::map<std::string, std::string> options;
-
-  [[nodiscard]] static Command parse(const std::string& line);
-  [[nodiscard]] bool has(const std::string& key) const { return options.contains(key); }
-  [[nodiscard]] std::string text(const std::string& key, const std::string& fallback) const;
-  [[nodiscard]] std::uint64_t number(const std::string& key, std::uint64_t fallback) const;
-};
-
-// A node's simulated log on disk. It holds only the batches whose write has completed.
-class ScriptDisk {
- public:
-  void store(const StorageBatch& batch);
-  void compact(const CompactionPoint& point);
-  // Returns the log as recovery would. At most the newest `cached_entries` entries are included, and the core
-  // must fetch older entries.
-  [[nodiscard]] RecoveredLog recover(std::size_t cached_entries) const;
-  [[nodiscard]] std::vector<Entry> read(Index first, std::size_t max_size_bytes) const;
-  [[nodiscard]] const std::vector<Entry>& entries() const { return entries_; }
-
-  HardState hard_state;
-  CompactionPoint compaction;
-
- private:
-  std::vector<Entry> entries_;
-};
 
 struct ScriptNode {
   Config config;

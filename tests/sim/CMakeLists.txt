@@ -1,7 +1,14 @@
 parley_test(sim_test
   SOURCES
-    command_line_test.cc failover_test.cc membership_status_test.cc rollback_test.cc scheduler_test.cc
-    simulation_test.cc snapshot_crash_test.cc snapshot_link_faults_test.cc sqlite_disk_test.cc
+    command_line_test.cc
+    failover_test.cc
+    membership_status_test.cc
+    rollback_test.cc
+    scheduler_test.cc
+    simulation_test.cc
+    snapshot_crash_test.cc
+    snapshot_link_faults_test.cc
+    sqlite_disk_test.cc
   DEPENDS parley_simulator LABELS sim slow TIMEOUT 600)
 
 # The simulation that plain `./dev test` runs.

@@ -44,7 +44,7 @@ class RaftReplica final : public Replica {
     // As in the Raft paper, the leader sends no separate message for a new commit index, so followers learn
     // it from the next append or heartbeat. Parley's production server, parleyd, differs: it does send such a
     // message, unless it expects more proposals soon.
-    core_.commit_news_may_wait(true);
+    core_.may_defer_commit_notice(true);
   }
 
   void start() override {
@@ -53,7 +53,7 @@ class RaftReplica final : public Replica {
       for (const ServerId server : servers_) {
         record.configuration.voters.push_back(member_of(server));
       }
-      core_.found(record);
+      core_.bootstrap(record);
     }
     process_output(/*is_periodic=*/false);
     environment_.after(kTick, [this] { tick(); });

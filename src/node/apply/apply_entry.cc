@@ -19,7 +19,7 @@ chat::StateResult<chat::AppliedCommand> apply_entry(chat::StateMachine& state, c
   }
   chat::StateResult<void> done;
   if (entry.kind == raft::EntryKind::founding) {
-    const auto bootstrap = raft::decode_founding(entry.data.view());
+    const auto bootstrap = raft::decode_bootstrap_record(entry.data.view());
     base::ensure(bootstrap.has_value(),
                  "entry 1 must be decodable, because it was validated before it was stored");
     done = state.apply_bootstrap(entry.index, bootstrap->cluster_id, bootstrap->state_seed);

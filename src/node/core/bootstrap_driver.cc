@@ -24,7 +24,7 @@ bool BootstrapDriver::on_append(const raft::AppendRequest& append) {
   if (record_ || append.entries.empty() || append.entries.front().kind != raft::EntryKind::founding) {
     return true;
   }
-  auto decoded = raft::decode_founding(append.entries.front().data.view());
+  auto decoded = raft::decode_bootstrap_record(append.entries.front().data.view());
   // Unlike in a BootstrapOffer, the record in entry 1 need not list this node. The leader replicates only to
   // members, so the AppendRequest itself proves that this incarnation belongs to the leader's cluster.
   if (!decoded || !bootstrapper_.may_join()) {

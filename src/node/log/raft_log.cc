@@ -56,7 +56,7 @@ LogStatus RaftLog::status() const {
           .can_commit = core_.lease_holds() && core_.term_has_commit()};
 }
 
-void RaftLog::bootstrap(const raft::BootstrapRecord& record) { core_.found(record); }
+void RaftLog::bootstrap(const raft::BootstrapRecord& record) { core_.bootstrap(record); }
 
 void RaftLog::step(const raft::Message& message) {
   has_new_pre_vote_request_ =
@@ -129,7 +129,7 @@ void RaftLog::campaign_if_alone() {
 }
 
 bool RaftLog::has_batch_in_flight() const {
-  return eligibility_.has_batches_under_way() ||
+  return eligibility_.has_batches_in_flight() ||
          (core_.role() == raft::Role::leader && core_.commit_index() < core_.last_index());
 }
 
@@ -146,11 +146,12 @@ void RaftLog::submit_fetches() {
 }
 
 LogOutput RaftLog::take_output(SteadyTime now) {
-  // A node that grants a pre-vote postpones its own campaign (give_way()), so that the two nodes do not
-  // compete. However, give_way() runs only in the loop below, when the response is sent. If a pre-vote
-  // request has just arrived, a campaign that started here would come before give_way(). So start no campaign
+  // A node that grants a pre-vote delays its own campaign with postpone(), so that the two nodes do not
+  // compete. However, postpone() runs only in the loop below, when the response is sent. If a pre-vote
+  // request has just arrived, a campaign that started here would come before postpone(). So start no campaign
   // in that case.
-  if (!std::exchange(has_new_pre_vote_request_, false) && ranked_campaign_.take_turn(core_, to_us(now))) {
+  if (!std::exchange(has_new_pre_vote_request_, false) &&
+      ranked_campaign_.start_attempt_if_due(core_, to_us(now))) {
     core_.campaign();
   }
   raft::Output output = core_.take_output();
@@ -161,14 +162,14 @@ LogOutput RaftLog::take_output(SteadyTime now) {
   for (raft::Message& message : output.messages) {
     if (const auto* response = std::get_if<raft::PreVoteResponse>(&message.body);
         response != nullptr && response->granted) {
-      ranked_campaign_.give_way(to_us(now));
+      ranked_campaign_.postpone(to_us(now));
     }
     ports_.send(std::move(message));
   }
   // 2. Submit the batch. The disk thread writes batches in order, with one sync for all that are waiting, and
   // on_persisted() then reports the batch number.
   if (output.store) {
-    eligibility_.batch_leaves(output.store->number);
+    eligibility_.batch_submitted(output.store->number);
     if (output.store->installed) {
       install_batch_ = output.store->number;
     }

@@ -51,7 +51,7 @@ class RaftLog final : public OrderedLog {
   void tick();
   // Re-evaluates leader eligibility now, without waiting for the next tick, and returns the result.
   [[nodiscard]] bool is_eligible_to_lead() {
-    eligibility_.look(core_);
+    eligibility_.reevaluate(core_);
     return eligibility_.is_fit();
   }
   void on_persisted(std::uint64_t batch_number);
@@ -75,7 +75,7 @@ class RaftLog final : public OrderedLog {
 
   // While more proposals are expected, the leader sends no separate message for a new commit index, because
   // the next append carries that index to the followers.
-  void set_more_proposals_expected(bool is_expected) { core_.commit_news_may_wait(is_expected); }
+  void set_more_proposals_expected(bool is_expected) { core_.may_defer_commit_notice(is_expected); }
 
   // Starts an election at once if this node is the only member. Even a learner prevents this shortcut,
   // because the learner may know that this node's log is an old copy.
@@ -104,7 +104,7 @@ class RaftLog final : public OrderedLog {
   [[nodiscard]] const raft::Core& core() const { return core_; }
   // Returns a human-readable reason why this node is not eligible to lead, or an empty string if it is
   // eligible.
-  [[nodiscard]] std::string_view ineligibility_reason() const { return eligibility_.why_not(); }
+  [[nodiscard]] std::string_view ineligibility_reason() const { return eligibility_.ineligibility_reason(); }
   // Like ineligibility_reason(), but also reports the stalled disk of a leader that is still eligible. A
   // leader stays eligible for a while during a stall, unless a majority of the voters can store entries
   // faster than the leader can (see raft::LeaderEligibility).

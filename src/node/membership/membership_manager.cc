@@ -37,7 +37,7 @@ AdminRefusal to_admin_refusal(raft::PolicyError error) {
     case raft::PolicyError::change_under_way:
       return AdminRefusal::change_in_progress;
     case raft::PolicyError::already_member:
-    case raft::PolicyError::id_lives:
+    case raft::PolicyError::id_in_use:
       return AdminRefusal::already_member;
     case raft::PolicyError::too_many_members:
       return AdminRefusal::too_many_members;
@@ -59,7 +59,7 @@ AdminRefusal to_admin_refusal(raft::PolicyError error) {
       return AdminRefusal::behind;
     case raft::PolicyError::not_fit:
       return AdminRefusal::not_eligible;
-    case raft::PolicyError::nobody_fit:
+    case raft::PolicyError::no_eligible_voter:
       return AdminRefusal::none_eligible;
   }
   return AdminRefusal::not_leader;
@@ -256,7 +256,7 @@ MembershipNews MembershipManager::on_removal_message(const raft::Member& from, c
         return MembershipNews::unchanged;
       }
       if (message.kind == RemovalMessage::Kind::never_a_member && !is_former_member(from)) {
-        if (const auto added = policy_.take_in(core, from); added && *added) {
+        if (const auto added = policy_.admit(core, from); added && *added) {
           execute(**added);
         }
         return MembershipNews::unchanged;
@@ -352,7 +352,7 @@ void MembershipManager::process_join_requests(SteadyTime now) {
       forward_join_request(joiner, now);
       continue;
     }
-    const auto answer = policy_.take_in(log_.core(), joiner.hello.self);
+    const auto answer = policy_.admit(log_.core(), joiner.hello.self);
     if (answer && *answer && execute(**answer)) {
       spdlog::info(
           "adding node {} as a learner; it has no data, and becomes a voter once it has caught up and the "
@@ -384,7 +384,7 @@ void MembershipManager::check_own_eligibility() {
   if (is_eligible) {
     return;
   }
-  if (const auto decision = policy_.abdicate(log_.core(), candidacies_)) {
+  if (const auto decision = policy_.give_up_leadership(log_.core(), candidacies_)) {
     execute(*decision);
   }
 }

@@ -63,7 +63,7 @@ std::vector<raft::DurablePosition> RollbackDetector::all_positions() const {
 }
 
 void RollbackDetector::merge(const std::vector<raft::DurablePosition>& known) {
-  durable_.hear(known);
+  durable_.merge(known);
   std::set<raft::Member> listed;
   for (const raft::DurablePosition& position : known) {
     const bool is_first_of_member = listed.insert(position.member).second;
@@ -78,7 +78,7 @@ void RollbackDetector::tick(SteadyTime now) {
   if (log_.core().role() == raft::Role::leader) {
     replication_terms_.insert(log_.core().term());
   }
-  durable_.look(log_.core());
+  durable_.observe(log_.core());
   committed_.update(log_.core());
   if (now < next_persist_at_ || log_.core().last_index().is_none()) {
     return;

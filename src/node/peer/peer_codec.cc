@@ -210,7 +210,7 @@ raft::AppendRequest get(wire::AppendRequest& in) {
 raft::CompactionPoint get(const wire::SnapshotOffer& in) {
   auto configuration = raft::decode_configuration(in.configuration());
   require(configuration.has_value(), "snapshot offer has an invalid configuration");
-  auto record = raft::decode_founding(in.founding());
+  auto record = raft::decode_bootstrap_record(in.founding());
   require(record.has_value(), "snapshot offer has an invalid bootstrap record");
   require(in.index() != 0 && in.term() != 0, "snapshot offer has no index or term");
   return {.index = index_of(in.index()),
@@ -696,7 +696,7 @@ PeerMessage get(wire::PeerMessage& in) {
     case wire::PeerMessage::kRaft:
       return get(*in.mutable_raft());
     case wire::PeerMessage::kFoundingOffer: {
-      auto record = raft::decode_founding(in.founding_offer().founding());
+      auto record = raft::decode_bootstrap_record(in.founding_offer().founding());
       require(record.has_value(), "bootstrap offer has an invalid record");
       return BootstrapOffer{std::move(*record)};
     }

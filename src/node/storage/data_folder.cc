@@ -96,7 +96,7 @@ std::expected<std::optional<raft::BootstrapRecord>, std::string> read_bootstrap_
   if (entries->empty() || entries->front().index != raft::Index(1)) {
     return std::unexpected("the log does not begin with entry 1");
   }
-  auto bootstrap = raft::decode_founding(entries->front().data.view());
+  auto bootstrap = raft::decode_bootstrap_record(entries->front().data.view());
   if (!bootstrap) {
     return std::unexpected("cannot decode entry 1 of the log: " + bootstrap.error());
   }

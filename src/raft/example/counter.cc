@@ -96,7 +96,7 @@ struct Cluster {
         raft::Config{.self = bootstrap_record.configuration.voters[i], .seed = random.next()},
         nodes[i].disk.recover(), raft::Index());
     if (nodes[i].disk.entries.empty()) {
-      nodes[i].core->found(bootstrap_record);
+      nodes[i].core->bootstrap(bootstrap_record);
     }
   }
 

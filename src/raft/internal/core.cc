@@ -96,7 +96,7 @@ void release_held_messages(CoreState& state) {
     if (message.to == state.self()) {
       step_message(state, message);
     } else if (auto& messages = state.output.messages;
-               !messages.empty() && says_it_all(message, messages.back())) {
+               !messages.empty() && supersedes(message, messages.back())) {
       messages.back() = std::move(message);
     } else {
       messages.push_back(std::move(message));
@@ -219,7 +219,7 @@ Core::~Core() = default;
 bool Core::operator==(const Core& other) const { return *state_ == *other.state_; }
 std::uint64_t Core::hash() const { return hash_of(*state_); }
 
-void Core::found(const BootstrapRecord& record) {
+void Core::bootstrap(const BootstrapRecord& record) {
   base::ensure(!state_->is_bootstrapped(), "only an empty log may be bootstrapped");
   const Term first_term(1);
   if (state_->term() < first_term) {
@@ -345,7 +345,7 @@ void Core::step_down() {
   }
 }
 
-void Core::commit_news_may_wait(bool allowed) { state_->may_defer_commit_notice = allowed; }
+void Core::may_defer_commit_notice(bool allowed) { state_->may_defer_commit_notice = allowed; }
 
 void Core::may_campaign(bool allowed) { state_->campaign_allowed = allowed; }
 

@@ -55,7 +55,7 @@ bool has_uncommitted_change(const CoreState& state) {
 }
 
 // Sends the commit index now, even if the Core's owner has allowed that to be deferred (see
-// Core::commit_news_may_wait()). This function is used just before the leader drops removed peers or steps
+// Core::may_defer_commit_notice()). This function is used just before the leader drops removed peers or steps
 // down, after which no later message could carry the commit index to those peers.
 void replicate_with_commit_notice(CoreState& state) {
   const bool may_wait = std::exchange(state.may_defer_commit_notice, false);

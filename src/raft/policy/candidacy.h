@@ -41,9 +41,14 @@ using Candidacies = std::map<NodeId, Candidacy>;
 }
 
 // Returns true only if the node has reported that it has enough free disk space and an intact state.
-[[nodiscard]] inline bool says_it_is_sound(const Candidacies& candidacies, NodeId id) {
+[[nodiscard]] inline bool has_reported_sound(const Candidacies& candidacies, NodeId id) {
   const auto candidacy = candidacies.find(id);
   return candidacy != candidacies.end() && candidacy->second.is_sound.value_or(false);
+}
+
+// The name of the 0.1 releases (see deprecated.h).
+[[nodiscard]] inline bool says_it_is_sound(const Candidacies& candidacies, NodeId id) {
+  return has_reported_sound(candidacies, id);
 }
 
 }  // namespace parley::raft

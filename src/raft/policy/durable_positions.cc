@@ -8,7 +8,7 @@ namespace parley::raft {
 
 DurablePositions::DurablePositions(const Member& self, const std::vector<DurablePosition>& saved)
     : self_(self) {
-  hear(saved);
+  merge(saved);
 }
 
 void DurablePositions::raise(const Member& member, const TermAndIndex& position) {
@@ -19,7 +19,7 @@ void DurablePositions::raise(const Member& member, const TermAndIndex& position)
   known = std::max(known, position);
 }
 
-void DurablePositions::look(const Core& core) {
+void DurablePositions::observe(const Core& core) {
   const std::vector<Member> members = all_members(core.configuration());
   std::erase_if(positions_, [&](const auto& position) {
     return position.first != self_ && std::ranges::find(members, position.first) == members.end();
@@ -33,7 +33,7 @@ void DurablePositions::look(const Core& core) {
   }
 }
 
-void DurablePositions::hear(const std::vector<DurablePosition>& known) {
+void DurablePositions::merge(const std::vector<DurablePosition>& known) {
   for (const DurablePosition& position : known) {
     raise(position.member, {position.term, position.index});
   }

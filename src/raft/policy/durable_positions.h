@@ -35,9 +35,9 @@ class DurablePositions {
 
   // Call this periodically. On a leader, the method records how far each member has stored the log. In every
   // role, it erases the records of other nodes that are no longer members.
-  void look(const Core& core);
+  void observe(const Core& core);
   // Merges in the records that a peer has sent.
-  void hear(const std::vector<DurablePosition>& known);
+  void merge(const std::vector<DurablePosition>& known);
 
   // Returns true if `member` is known to have lost data. `term` is the member's current term, and `last` is
   // the last index of its log. Data was lost if the member's record has a newer term, or the same term and a
@@ -46,6 +46,10 @@ class DurablePositions {
   [[nodiscard]] std::vector<DurablePosition> all() const;
   // Returns the recorded index of `member`, or 0 if there is no record.
   [[nodiscard]] Index index_of(const Member& member) const;
+
+  // The names of the 0.1 releases (see deprecated.h).
+  void look(const Core& core) { observe(core); }
+  void hear(const std::vector<DurablePosition>& known) { merge(known); }
 
  private:
   struct TermAndIndex {

@@ -16,10 +16,10 @@ constexpr std::uint64_t kMaxBlockedTimeouts = 16;
 void LeaderEligibility::tick(Core& core) {
   ++ticks_;
   comparison_.tick(core, blocked_ticks());
-  look(core);
+  reevaluate(core);
 }
 
-void LeaderEligibility::batch_leaves(std::uint64_t number) { in_flight_.push_back({number, ticks_}); }
+void LeaderEligibility::batch_submitted(std::uint64_t number) { in_flight_.push_back({number, ticks_}); }
 
 void LeaderEligibility::batch_stored(std::uint64_t number) {
   while (!in_flight_.empty() && in_flight_.front().number <= number) {
@@ -33,7 +33,7 @@ std::uint64_t LeaderEligibility::blocked_ticks() const {
   return in_flight_.empty() ? 0 : ticks_ - std::max(in_flight_.front().submitted_tick, last_stored_tick_);
 }
 
-std::string_view LeaderEligibility::why_not() const { return is_fit() ? "" : trouble(); }
+std::string_view LeaderEligibility::ineligibility_reason() const { return is_fit() ? "" : trouble(); }
 
 std::string_view LeaderEligibility::trouble() const {
   if (!can_apply_) {
@@ -45,7 +45,7 @@ std::string_view LeaderEligibility::trouble() const {
   return "";
 }
 
-void LeaderEligibility::look(Core& core) {
+void LeaderEligibility::reevaluate(Core& core) {
   const auto timeout_ticks = static_cast<std::uint64_t>(core.config().timing.election_timeout_ticks);
   // The disk is stalled if the oldest unfinished batch is older than half an election timeout. An unfinished
   // batch alone is no sign of a stall, because under load some batch is always in flight.

@@ -25,22 +25,28 @@ class LeaderEligibility {
   // DiskLatencyComparison).
   void tick(Core& core);
   // Call this when a StorageBatch is passed to the disk, in the order of the batch numbers.
-  void batch_leaves(std::uint64_t number);
+  void batch_submitted(std::uint64_t number);
   // Call this when the batch `number` and all earlier ones are stored.
   void batch_stored(std::uint64_t number);
   // Records whether the state machine can apply committed entries. The change is passed to the core at the
-  // next look() or tick().
+  // next reevaluate() or tick().
   void can_apply(bool can) { can_apply_ = can; }
   // Re-evaluates eligibility without waiting for the next tick, and enables or disables the core's campaigns.
-  void look(Core& core);
+  void reevaluate(Core& core);
 
-  [[nodiscard]] bool has_batches_under_way() const { return !in_flight_.empty(); }
+  [[nodiscard]] bool has_batches_in_flight() const { return !in_flight_.empty(); }
   // Returns true if this node is eligible to lead.
   [[nodiscard]] bool is_fit() const { return can_apply_ && !is_ineligible_by_disk_; }
   // Returns a human-readable reason why this node is not eligible, or an empty string if it is eligible.
-  [[nodiscard]] std::string_view why_not() const;
-  // Like why_not(), but also reports the stalled disk of a leader that remains eligible.
+  [[nodiscard]] std::string_view ineligibility_reason() const;
+  // Like ineligibility_reason(), but also reports the stalled disk of a leader that remains eligible.
   [[nodiscard]] std::string_view trouble() const;
+
+  // The names of the 0.1 releases (see deprecated.h).
+  void batch_leaves(std::uint64_t number) { batch_submitted(number); }
+  void look(Core& core) { reevaluate(core); }
+  [[nodiscard]] bool has_batches_under_way() const { return has_batches_in_flight(); }
+  [[nodiscard]] std::string_view why_not() const { return ineligibility_reason(); }
 
  private:
   // A batch's age is measured in ticks, not in clock time. A process that was paused or starved does not make

@@ -161,7 +161,7 @@ std::optional<Decision> MembershipPolicy::tick(const Core& core, const Candidaci
   count_inactive_ticks(core, status);
   track_failed_handover(status);
   if (!is_fit(candidacies, core.config().self.id)) {
-    return abdicate(core, candidacies);
+    return give_up_leadership(core, candidacies);
   }
   step_down_.end();
   if (check_preconditions(status)) {
@@ -173,7 +173,8 @@ std::optional<Decision> MembershipPolicy::tick(const Core& core, const Candidaci
   return decide_handover(status, candidacies);
 }
 
-std::optional<Decision> MembershipPolicy::abdicate(const Core& core, const Candidacies& candidacies) {
+std::optional<Decision> MembershipPolicy::give_up_leadership(const Core& core,
+                                                             const Candidacies& candidacies) {
   if (core.role() != Role::leader) {
     return std::nullopt;
   }
@@ -397,7 +398,7 @@ std::optional<Decision> MembershipPolicy::decide_handover(const Status& status,
   const PeerStatus* best = nullptr;
   if (!is_sound(candidacies, status.leader->id)) {
     best = best_candidate(status, candidacies, [&](const PeerStatus& peer) {
-      if (!says_it_is_sound(candidacies, peer.member.id)) {
+      if (!has_reported_sound(candidacies, peer.member.id)) {
         return false;
       }
       const std::uint32_t lost = history_of(peer.member.id).leaderships_lost;
@@ -425,7 +426,7 @@ const PeerStatus* MembershipPolicy::find_higher_priority(const Status& status,
 
 // ---- Requests from joining nodes and from operators ----
 
-PolicyResult MembershipPolicy::take_in(const Core& core, const Member& applicant) const {
+PolicyResult MembershipPolicy::admit(const Core& core, const Member& applicant) const {
   const Status status = core.status();
   if (status.role != Role::leader) {
     return refuse(PolicyError::not_leader);
@@ -440,7 +441,7 @@ PolicyResult MembershipPolicy::take_in(const Core& core, const Member& applicant
   if (const auto known = find_member(status.configuration, applicant.id)) {
     const auto health = peer_health_.find(*known);
     if (health == peer_health_.end() || now_ - health->second.last_active_tick < limits_.lives_ticks) {
-      return refuse(PolicyError::id_lives);
+      return refuse(PolicyError::id_in_use);
     }
     next = without_member(status.configuration, *known);
   } else if (all_members(status.configuration).size() >= limits_.max_members) {
@@ -455,7 +456,7 @@ PolicyResult MembershipPolicy::add(const Core& core, const Member& added) const 
   if (core.role() == Role::leader && find_member(core.configuration(), added.id)) {
     return refuse(PolicyError::already_member);
   }
-  return take_in(core, added);
+  return admit(core, added);
 }
 
 PolicyResult MembershipPolicy::remove(const Core& core, NodeId id, bool force) const {
@@ -512,7 +513,7 @@ PolicyResult MembershipPolicy::transfer(const Core& core, const Candidacies& can
     const PeerStatus* best = best_candidate(status, candidacies, [](const PeerStatus&) { return true; });
     if (best == nullptr) {
       return refuse(is_any_voters_health_unknown(core, status) ? PolicyError::cannot_commit
-                                                               : PolicyError::nobody_fit);
+                                                               : PolicyError::no_eligible_voter);
     }
     return HandOver{.to = best->member, .by_order = true};
   }

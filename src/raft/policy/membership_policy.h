@@ -13,7 +13,7 @@
 // The policy is passive. It inspects the core and returns decisions:
 //
 //   const auto decision = policy.tick(core, candidacies);  // After each tick of the core.
-//   const auto result = policy.take_in(core, applicant);   // When a node asks to join.
+//   const auto result = policy.admit(core, applicant);     // When a node asks to join.
 //
 // The caller must carry out a decision immediately or discard it. There are three kinds of decision:
 //   - For ChangeMembers, call Core::propose_configuration(), which may still reject the change.
@@ -76,22 +76,26 @@ using Decision = std::variant<ChangeMembers, HandOver, StepDown>;
 // The reason why MembershipPolicy rejected a request. If the comment on a value begins with method names,
 // only those methods return that value.
 enum class PolicyError : std::uint8_t {
-  not_leader,        // This node is not the leader, or is handing over. Ask the leader.
-  cannot_commit,     // The leader has no active quorum, or is new and still awaits responses. Retry.
-  change_under_way,  // Another membership change is in progress. Retry.
-  already_member,    // add: a member already has this id.
-  id_lives,          // take_in: another incarnation with this id was active recently.
-  too_many_members,  // take_in, add: the cluster already has `max_members` members.
-  not_member,        // remove, replace, transfer: no member has this id.
-  still_alive,       // replace: the member is still active.
-  only_voter,        // The change would leave no voter.
-  loses_majority,    // Too few of the remaining voters are healthy.
-  loses_spare,       // remove: the remaining voters could not tolerate a failure. `force` overrides.
-  not_a_voter,       // transfer: the target is not a voter.
-  silent,            // transfer: the target has not responded within the election timeout.
-  behind,            // transfer: the target has not caught up.
-  not_fit,           // transfer: the target reports that it cannot lead.
-  nobody_fit,        // transfer without a target: no other voter can lead.
+  not_leader,         // This node is not the leader, or is handing over. Ask the leader.
+  cannot_commit,      // The leader has no active quorum, or is new and still awaits responses. Retry.
+  change_under_way,   // Another membership change is in progress. Retry.
+  already_member,     // add: a member already has this id.
+  id_in_use,          // admit: another incarnation with this id was active recently.
+  too_many_members,   // admit, add: the cluster already has `max_members` members.
+  not_member,         // remove, replace, transfer: no member has this id.
+  still_alive,        // replace: the member is still active.
+  only_voter,         // The change would leave no voter.
+  loses_majority,     // Too few of the remaining voters are healthy.
+  loses_spare,        // remove: the remaining voters could not tolerate a failure. `force` overrides.
+  not_a_voter,        // transfer: the target is not a voter.
+  silent,             // transfer: the target has not responded within the election timeout.
+  behind,             // transfer: the target has not caught up.
+  not_fit,            // transfer: the target reports that it cannot lead.
+  no_eligible_voter,  // transfer without a target: no other voter can lead.
+
+  // The names of the 0.1 releases (see deprecated.h).
+  id_lives = id_in_use,
+  nobody_fit = no_eligible_voter,
 };
 struct PolicyRefusal {
   PolicyError why = PolicyError::not_leader;
@@ -117,27 +121,35 @@ class MembershipPolicy {
   // example, a node may become ineligible because it fails to apply writes. If those writes are retried
   // before the decision is carried out, they are appended to this node's log again instead of going to a new
   // leader.
-  [[nodiscard]] std::optional<Decision> abdicate(const Core& core, const Candidacies& candidacies);
+  [[nodiscard]] std::optional<Decision> give_up_leadership(const Core& core, const Candidacies& candidacies);
 
   // Admits `applicant`, a running node with an empty log, as a learner. If a member with the same id has been
   // inactive for `lives_ticks`, the applicant replaces it. Repeating the request is harmless.
-  [[nodiscard]] PolicyResult take_in(const Core& core, const Member& applicant) const;
+  [[nodiscard]] PolicyResult admit(const Core& core, const Member& applicant) const;
 
   // The next four methods handle an operator's requests. A new leader does not know a peer's health until the
   // peer responds or one election timeout has passed. Until then, a request that depends on that peer's
   // health fails with `cannot_commit`.
   //
-  // Like take_in(), but fails if any member already has this id.
+  // Like admit(), but fails if any member already has this id.
   [[nodiscard]] PolicyResult add(const Core& core, const Member& added) const;
   // Removes a member. Fails if the cluster can tolerate a failure now but could not afterwards, unless
   // `force` is set. `force` overrides no other check.
   [[nodiscard]] PolicyResult remove(const Core& core, NodeId id, bool force) const;
   // Declares that this member's log is permanently lost, and demotes the member to a learner. A node with the
-  // same id and an empty log can then replace the member through take_in().
+  // same id and an empty log can then replace the member through admit().
   [[nodiscard]] PolicyResult replace(const Core& core, NodeId id) const;
   // Transfers leadership to the node `to`, or to the best other voter if `to` is none. The new leader does
   // not hand over to another voter just because that voter has a higher priority.
   [[nodiscard]] PolicyResult transfer(const Core& core, const Candidacies& candidacies, NodeId to) const;
+
+  // The names of the 0.1 releases (see deprecated.h).
+  [[nodiscard]] std::optional<Decision> abdicate(const Core& core, const Candidacies& candidacies) {
+    return give_up_leadership(core, candidacies);
+  }
+  [[nodiscard]] PolicyResult take_in(const Core& core, const Member& applicant) const {
+    return admit(core, applicant);
+  }
 
  private:
   // This leader's observations of one peer. Times are ticks.

@@ -48,14 +48,14 @@ void RankedCampaign::begin(const Core& core, const Member& lost, const Candidaci
 // past the time that is planned for the final attempt (`last_attempt_at_us_`, plus jitter). It never moves to
 // an earlier time. The usual gap between two followers' attempts, kRankStep_us, would be too short, because a
 // candidate must sync its disk before it requests votes.
-void RankedCampaign::give_way(std::int64_t now_us) {
+void RankedCampaign::postpone(std::int64_t now_us) {
   if (due_us_) {
     due_us_ =
         std::max(*due_us_, std::min(now_us + election_timeout_us_ / 5, last_attempt_at_us_) + jitter_us());
   }
 }
 
-bool RankedCampaign::take_turn(const Core& core, std::int64_t now_us) {
+bool RankedCampaign::start_attempt_if_due(const Core& core, std::int64_t now_us) {
   if (!due_us_ || now_us < *due_us_) {
     return false;
   }

@@ -32,14 +32,20 @@ class RankedCampaign {
   void begin(const Core& core, const Member& lost, const Candidacies& candidacies, std::int64_t now_us);
   // Postpones the next attempt. Call this when this node has granted a pre-vote to another node, because
   // campaigning now would only split the vote.
-  void give_way(std::int64_t now_us);
+  void postpone(std::int64_t now_us);
 
-  // Returns the time at which to call take_turn(), or nullopt if no attempt is scheduled.
+  // Returns the time at which to call start_attempt_if_due(), or nullopt if no attempt is scheduled.
   [[nodiscard]] std::optional<std::int64_t> due_us() const { return due_us_; }
 
   // Returns true if the caller should campaign now, and schedules the next attempt. Always returns false
   // before due_us().
-  [[nodiscard]] bool take_turn(const Core& core, std::int64_t now_us);
+  [[nodiscard]] bool start_attempt_if_due(const Core& core, std::int64_t now_us);
+
+  // The names of the 0.1 releases (see deprecated.h).
+  void give_way(std::int64_t now_us) { postpone(now_us); }
+  [[nodiscard]] bool take_turn(const Core& core, std::int64_t now_us) {
+    return start_attempt_if_due(core, now_us);
+  }
 
  private:
   [[nodiscard]] std::int64_t jitter_us();

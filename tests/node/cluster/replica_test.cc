@@ -257,7 +257,7 @@ TEST(Replica, StartsAfterEntryOneWasCompacted) {
     auto opened = wal::Log::open(*files, cluster.folder(1) + "/log", {.seed = 1});
     ASSERT_TRUE(opened) << opened.error().describe();
     const auto first = opened->log.read(raft::Index(1), 1);
-    const auto bootstrap = raft::decode_founding(first->front().data.view());
+    const auto bootstrap = raft::decode_bootstrap_record(first->front().data.view());
     const raft::RecoveredLog& log = opened->recovered.log;
     // Compact only up to this write, because later entries may not be applied yet.
     ASSERT_TRUE(opened->log.compact({.index = before->position,

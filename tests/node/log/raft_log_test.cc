@@ -163,7 +163,7 @@ TEST_F(RaftLogTest, PausedProcessDoesNotCountAsDiskStall) {
 TEST_F(RaftLogTest, LeaderThatCannotApplyRejectsProposalsWhileHandingOver) {
   lead();
   log_.set_may_lead(false);
-  execute(policy_.abdicate(log_.core(), eligibility()));
+  execute(policy_.give_up_leadership(log_.core(), eligibility()));
   process_output();
   EXPECT_GT(timeouts_now_, 0) << "the best follower is asked to take over";
   int ticks = 0;
