@@ -8,12 +8,14 @@ quick_lint_stages=(
   'api definition | 1 | lint_api'
 )
 
-# Prints the project's C++ files, including new files that are not committed yet.
-cxx_files() {
+# project_files PATTERN…: prints the project's files that match, including new files that are not committed yet.
+project_files() {
   local file
-  git ls-files -co --exclude-standard -- {src,tests,bench}/'*'.{cc,h} |
-    while read -r file; do [[ ! -f $file ]] || echo "$file"; done
+  git ls-files -co --exclude-standard -- "$@" | while read -r file; do [[ ! -f $file ]] || echo "$file"; done
 }
+
+cxx_files() { project_files {src,tests,bench}/'*'.{cc,h}; }
+python_files() { project_files '*.py'; }
 
 # changed_cxx_files COMMIT: prints the C++ files that differ from the commit, whether the change is committed or not.
 changed_cxx_files() { grep -Fxf <(git diff --name-only "$1"; git ls-files -o --exclude-standard) <(cxx_files) || true; }
@@ -56,7 +58,8 @@ check_spelling() {
     xargs codespell --ignore-words-list=parley,inflight,upto,afterall,ines,te,cros,readby,nin,iif
 }
 check_shell() { git ls-files -- dev .ci/run '*.sh' 'packaging/debian/p*' | xargs shellcheck -S warning; }
-check_python() { git ls-files -- '*.py' | xargs flake8 --extend-ignore=E501; }
+check_python_format() { python_files | xargs -r black --quiet --check --diff; }
+check_python() { git ls-files -- '*.py' | xargs flake8; }
 check_python_types() { git ls-files -- '*.py' ':!tests' | xargs mypy --no-error-summary; }
 check_proto() { proto/check.sh; }
 # Use /usr/bin/python3, because another Python on the PATH could not import Debian's package python3-protobuf.
@@ -70,7 +73,8 @@ run_checks() {
 }
 
 lint_style() {
-  run_checks format layers source_rules folder_sizes retired_terms doc_references spelling shell python python_types
+  run_checks format layers source_rules folder_sizes retired_terms doc_references spelling shell \
+    python_format python python_types
 }
 lint_api() { run_checks proto api_reference; }
 lint_web_app() {
@@ -97,8 +101,8 @@ help_lint() {
   cat <<'END'
 Usage: ./dev lint [--all | --tidy | --no-tidy]
 
-Checks formatting, includes between layers, the sizes of functions, files and folders, retired terms, references in the
-docs, spelling, the scripts, the web app, and the API definition with its generated reference.
+Checks the formatting of C++ and Python, includes between layers, the sizes of functions, files and folders, retired
+terms, references in the docs, spelling, the scripts, the web app, and the API definition with its generated reference.
 
 Then runs clang-tidy on the files that have changed since this branch left origin/main. On a branch without commits of
 its own, it runs on the files that the last 10 commits changed. A file that has passed is skipped until the file, its
@@ -126,7 +130,8 @@ help_format() {
   cat <<'END'
 Usage: ./dev format
 
-Formats all C++ files in place, according to .clang-format.
+Formats the C++ files in place with clang-format, and the Python files with black. The settings are in .clang-format and
+pyproject.toml. The Python files in tests/released are left unchanged.
 END
 }
 
@@ -134,4 +139,5 @@ dev_format() {
   [[ $# == 0 ]] || die './dev format takes no arguments'
   require_packages lint
   cxx_files | xargs -r clang-format-19 -i
+  python_files | xargs -r black --quiet
 }

@@ -26,7 +26,7 @@ packages_test=(
 )
 packages_lint=(
   clang-format-19=clang-format-19 clang-tidy-19=clang-tidy-19 codespell=codespell shellcheck=shellcheck flake8=flake8
-  mypy=mypy python3-protobuf
+  black=black mypy=mypy python3-protobuf
 )
 # Older releases, which the tests of upgrades build, need these packages too.
 packages_old_releases=(libcli11-dev)
