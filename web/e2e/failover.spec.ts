@@ -1,16 +1,10 @@
 // Tests of the web app while nodes are killed or frozen.
-import type { Api } from './support/api';
+import { expectStoredMessages } from './support/stored_messages';
 import { expect, test } from './support/test';
 
 test.use({ clusterOptions: { nodes: 5, proxied: true } });
 
 const kSend = 'POST /parley.v1.MessageService/SendMessage';
-
-// Expects the cluster to hold exactly these messages of the conversation, in this order.
-async function expectHeld(person: Api, peer: Api, bodies: readonly string[]): Promise<void> {
-  const held = await person.conversation(peer.name);
-  expect(held.map((message) => message.body)).toEqual(bodies);
-}
 
 for (const [moment, hold] of [
   ['after it has committed it and before its answer arrives', false],
@@ -48,7 +42,7 @@ for (const [moment, hold] of [
       await expect(anns.message('and on it goes')).toHaveCount(1);
       await anns.expectBodies(['before', 'in the middle', 'and on it goes']);
       await anns.expectNoReload();
-      await expectHeld(ann.at(cluster.origin(await cluster.leader())), ben, [
+      await expectStoredMessages(ann.at(cluster.origin(await cluster.leader())), ben, [
         'before',
         'in the middle',
         'and on it goes',
@@ -106,7 +100,7 @@ test('killing the leader causes no reload, keeps the login, draft and scroll pos
     `through the failover ${String(round)}`,
     `a draft that nobody loses ${String(round)}`,
   ]);
-  await expectHeld(ann.at(cluster.origin(await cluster.leader())), ben, [...lines, ...two]);
+  await expectStoredMessages(ann.at(cluster.origin(await cluster.leader())), ben, [...lines, ...two]);
 });
 
 test('the web app moves to another node when its node freezes', async ({ open, person, cluster }) => {
@@ -159,7 +153,7 @@ test('with three of five nodes down reading works and messages wait, and they ar
   await anns.expectLive();
   await anns.expectBodies(['from better days', 'all is well', ...queue]);
   await anns.expectNoReload();
-  await expectHeld(ann.at(cluster.origin(await cluster.leader())), ben, [
+  await expectStoredMessages(ann.at(cluster.origin(await cluster.leader())), ben, [
     'from better days',
     'all is well',
     ...queue,
@@ -183,6 +177,6 @@ test(
     await anns.expectCommitted('nobody is there');
     await expect(anns.banner).toHaveCount(0);
     await anns.expectNoReload();
-    await expectHeld(ann, ben, ['good night', 'nobody is there']);
+    await expectStoredMessages(ann, ben, ['good night', 'nobody is there']);
   },
 );

@@ -1,17 +1,12 @@
 // Tests of messages that the user writes while the app cannot send. These messages must survive a reload, and
 // arrive once and in order.
-import type { Api } from './support/api';
+import { expectStoredMessages } from './support/stored_messages';
 import { expect, test, type ChatPage } from './support/test';
 
 test.use({ clusterOptions: { nodes: 5, proxied: true } });
 
 const kSend = 'POST /parley.v1.MessageService/SendMessage';
 const kFive = ['one of five', 'two of five', 'three of five', 'four of five', 'five of five'];
-
-async function expectHeld(person: Api, peer: Api, bodies: readonly string[]): Promise<void> {
-  const held = await person.conversation(peer.name);
-  expect(held.map((message) => message.body)).toEqual(bodies);
-}
 
 async function goOffline(chat: ChatPage): Promise<void> {
   await chat.page.context().setOffline(true);
@@ -56,7 +51,7 @@ test('five queued messages arrive once and in order despite a reload and a lost 
   await anns.expectBodies(kFive);
   await bens.expectBodies(kFive);
   await expect(anns.banner).toHaveCount(0);
-  await expectHeld(ben, ann, kFive);
+  await expectStoredMessages(ben, ann, kFive);
 });
 
 test('a message arrives once if the tab reloads during its send', async ({ open, person, cluster }) => {
@@ -75,7 +70,7 @@ test('a message arrives once if the tab reloads during its send', async ({ open,
   await anns.expectCommitted('sent and asked again');
   await anns.expectCommitted('behind it');
   await anns.expectBodies(['sent and asked again', 'behind it']);
-  await expectHeld(ben, ann, ['sent and asked again', 'behind it']);
+  await expectStoredMessages(ben, ann, ['sent and asked again', 'behind it']);
 });
 
 test('while offline loaded messages stay and new ones wait, and missed messages appear afterwards', async ({
@@ -160,7 +155,7 @@ test('a queued message can be discarded', async ({ open, person, consoles }) => 
   await anns.page.context().setOffline(false);
   await anns.expectCommitted('rather this');
   await anns.expectBodies(['rather this']);
-  await expectHeld(ben, ann, ['rather this']);
+  await expectStoredMessages(ben, ann, ['rather this']);
 });
 
 test('sending goes on after the browser closes its database, and the composer warns when nothing can be saved', async ({
@@ -196,5 +191,5 @@ test('sending goes on after the browser closes its database, and the composer wa
   await page.context().setOffline(false);
   await anns.expectCommitted('in memory');
   await expect(warning).toHaveCount(0);
-  await expectHeld(ben, ann, ['before', 'reopened', 'in memory']);
+  await expectStoredMessages(ben, ann, ['before', 'reopened', 'in memory']);
 });
