@@ -68,8 +68,7 @@ std::optional<std::size_t> MajorityProbe::on_heartbeat(const v1::Heartbeat& hear
   cluster_id_ = heartbeat.as_of().cluster_id();
   // The watched node may recover soon, so wait before probing another node. The wait is kGracePeriod minus
   // the current age of the watched node's data. Later heartbeats do not extend the wait, even if they show
-  // fresh data. A node that has fresh data but is still not writable has a problem other than a lost
-  // majority, and the watch should leave that node too.
+  // fresh data, because the watch should also leave a node that is up to date but remains unwritable.
   due_ = now + kGracePeriod - std::min(kGracePeriod, age_of(heartbeat.as_of()));
   return std::nullopt;
 }

@@ -93,8 +93,9 @@ test('a long thread opens at its first message or at a mention, which leaves the
   (await open(ids[50]!)).markSeen(ids.slice(48, 53));
   await until(() => !chat.stored.unreadItems.includes(ids[50]!));
   expect(chat.team.activity.unreadReplies(threadId)).toBe(100);
-  // This jump goes to the thread's second reply. Unlike after the jump above, all earlier unread replies are
-  // on screen. The thread is therefore marked as read up to the second reply.
+  // A jump from Activity marks the thread as read up to the jump's target, but only if all earlier unread
+  // replies are on screen. That was not so above. This jump goes to the second reply, so of the four replies
+  // on screen, the first two are marked as read.
   (await open(ids[1]!)).markSeen(ids.slice(0, 4));
   await until(() => chat.team.activity.unreadReplies(threadId) === 98);
 });
