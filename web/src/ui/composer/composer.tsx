@@ -15,7 +15,6 @@ import { useView } from '../state/view_state';
 import { findCodeBlocks } from '../text/code_ranges';
 import { plural, typingText } from '../text/labels';
 import { bodySize } from '../text/text_limits';
-import './composer.css';
 import { MentionWarning } from './mention_warning';
 import { replaceSelection } from './text_editing';
 import {
