@@ -70,7 +70,8 @@ def changelog(version: str, unix_s: int) -> str:
     return (
         f"parley ({version}) unstable; urgency=medium\n\n"
         "  * The changes of each release series are listed in\n    /usr/share/doc/parley/docs/releases.md.\n\n"
-        f" -- Parley's maintainers <maintainers@parley.invalid>  {email.utils.formatdate(unix_s).replace('-0000', '+0000')}\n"
+        " -- Parley's maintainers <maintainers@parley.invalid>  "
+        f"{email.utils.formatdate(unix_s).replace('-0000', '+0000')}\n"
     )
 
 

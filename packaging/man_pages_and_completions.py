@@ -136,7 +136,8 @@ complete -o default -F _{name} {name}
 
 def zsh(commands: list[Command]) -> str:
     cases = "".join(
-        f"    '{each.name}') offers=({shlex.join(f'{word}:{about}' for word, about in completions(each, commands).items())}) ;;\n"
+        f"    '{each.name}') "
+        f"offers=({shlex.join(f'{word}:{about}' for word, about in completions(each, commands).items())}) ;;\n"
         for each in commands
     )
     return f"""#compdef {commands[0].name}

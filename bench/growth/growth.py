@@ -110,7 +110,10 @@ def resource_usage(cluster: Cluster) -> Figures:
 
 
 def start(cluster: Cluster, node: int) -> tuple[float, float]:
-    """Starts a node. Returns the seconds until it is ready (it votes and has a leader), and the MiB that it received."""
+    """Starts a node.
+
+    Returns the seconds until it is ready (it votes and has a leader), and the MiB that it received.
+    """
     started = time.monotonic()
     cluster.start_node(node, timeout_s=1_800)
     return time.monotonic() - started, received_mib(cluster.running[node])
@@ -216,8 +219,9 @@ def run_for_minutes(cluster: Cluster, minutes: float, step_s: int, readers: int)
             steps += latest
             memory, log = (max(step[key] for step in latest) for key in ("memory_mib", "log_mib"))
             print(
-                f"minute {len(steps) * step_s / 60:5.1f}: {sum(step['rate'] for step in steps) * step_s:>11,} messages; at most: "
-                f"memory {memory:.0f} MiB, log {log:.0f} MiB, WAL {wal_mib['state']:.0f} MiB; {describe(latest)}",
+                f"minute {len(steps) * step_s / 60:5.1f}: {sum(step['rate'] for step in steps) * step_s:>11,} "
+                f"messages; at most: memory {memory:.0f} MiB, log {log:.0f} MiB, WAL {wal_mib['state']:.0f} MiB; "
+                f"{describe(latest)}",
                 flush=True,
             )
     peak = max(memory_mib(process.pid) for process in cluster.running.values())
@@ -229,7 +233,8 @@ def run_for_minutes(cluster: Cluster, minutes: float, step_s: int, readers: int)
         f"trend in the second half {trend:+.1f} MiB an hour (limit {MAX_TREND_MIB_PER_HOUR})"
     )
     print(
-        f"WAL: peak {wal_mib['state']:.0f} MiB for the state (limit {MAX_STATE_WAL_MIB}), {wal_mib['search']:.0f} MiB for the search index"
+        f"WAL: peak {wal_mib['state']:.0f} MiB for the state (limit {MAX_STATE_WAL_MIB}), "
+        f"{wal_mib['search']:.0f} MiB for the search index"
     )
     return peak <= MAX_MEMORY_MIB and trend <= MAX_TREND_MIB_PER_HOUR and wal_mib["state"] <= MAX_STATE_WAL_MIB
 
@@ -254,8 +259,8 @@ def draw(steps: list[Figures], file: Path) -> None:
             f'<text x="{left}" y="{top - 8}" font-weight="bold">{title}</text>',
             f'<text x="{left - 5}" y="{top + 8}" text-anchor="end">{highest:,.0f}</text>',
             f'<text x="{left - 5}" y="{top + height}" text-anchor="end">0</text>',
-            f'<text x="{left + width}" y="{top + height + 15}" text-anchor="end">{total_messages / 1e6:.1f} million messages'
-            "</text>",
+            f'<text x="{left + width}" y="{top + height + 15}" text-anchor="end">'
+            f"{total_messages / 1e6:.1f} million messages</text>",
             f'<path d="M{left},{top}v{height}h{width}" fill="none" stroke="#bbb"/>',
             f'<polyline points="{points}" fill="none" stroke="#2563eb" stroke-width="1.5"/>',
         ]

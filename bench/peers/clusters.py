@@ -194,7 +194,10 @@ def etcd(folder: Path, count: int) -> Iterator[Cluster]:
 
 @contextlib.contextmanager
 def rabbitmq(folder: Path, count: int) -> Iterator[Cluster]:
-    """Runs a RabbitMQ cluster. Its nodes find each other through the name service epmd, whose CPU time is not counted."""
+    """Runs a RabbitMQ cluster.
+
+    Its nodes find each other through the name service epmd, whose CPU time is not counted.
+    """
     names = [f"rabbit-{i + 1}@localhost" for i in range(count)]
     client = [free_port() for _ in names]
     (cookie := folder / ".erlang.cookie").write_text("loopback")

@@ -4,8 +4,8 @@
     peers.py [BUILD] [--only etcd] [--parleyd PATH]... [--loads leader,spread,single,many,read] [--json FILE]
 
 All clusters run the whole time, and each round loads one after the other. Every second round uses the reverse order, so
-that no cluster is always first. After each load, the benchmark waits until that cluster is idle. "later CPU" is the time
-that the nodes spend meanwhile, for each operation. Parley uses it to index the new messages for search.
+that no cluster is always first. After each load, the benchmark waits until that cluster is idle. "later CPU" is the
+time that the nodes spend meanwhile, for each operation. Parley uses it to index the new messages for search.
 
 The output has each system's medians over the rounds. It also has the median, minimum and maximum of the ratios between
 systems within a round. On a noisy machine, rely on the ratios, and use more and shorter rounds. "CPU" is the time that
@@ -13,8 +13,8 @@ all nodes spend on one operation. The clients' CPU time is shown too, because th
 ../plot_ratios.py draw the figures that --json writes.
 
 The loads "read" and "read-spread" are linearizable reads of 20 such values: Parley lists a conversation's newest
-messages, and etcd reads a range of keys. If the matching load of writes ("leader" or "spread") runs too, the output also
-has each system's ratio of reads to writes.
+messages, and etcd reads a range of keys. If the matching load of writes ("leader" or "spread") runs too, the output
+also has each system's ratio of reads to writes.
 
 Each load runs with two gRPC clients, and Parley and etcd always get the same one. The "lean" client is built directly
 on libnghttp2, and leaves most of the CPU time to the nodes. The "stock" client is gRPC's own for C++. In the JSON,
@@ -218,8 +218,8 @@ def report_load(load: Load, rounds: Rounds, writes: Rounds, compared: list[tuple
 def comparisons(
     chosen: dict[LoadKey, Load], found: dict[LoadKey, Rounds], compared: list[tuple[str, str]]
 ) -> list[dict[str, object]]:
-    """Returns the rate and the CPU time of each load beside those of its baseline, in the form that bench/plot_ratios.py
-    reads.
+    """Returns the rate and the CPU time of each load beside those of its baseline, in the form that
+    bench/plot_ratios.py reads.
     """
     return [
         {
@@ -237,7 +237,9 @@ def comparisons(
 
 
 def measure_until_idle(generator: LoadGenerator, load: Load, arguments: argparse.Namespace) -> Figures:
-    """Measures one load, and then the background work that it leaves, which would otherwise slow the next contestant."""
+    """Measures one load, and then the background work that it leaves, which would otherwise slow the next
+    contestant.
+    """
     figures = generator.measure(load, arguments.nodes)
     operations = figures["operations_per_s"] * (arguments.warmup_seconds + arguments.seconds)
     return figures | {"later_cpu_us": generator.cluster.wait_until_idle() * 1e6 / operations}
@@ -255,7 +257,8 @@ def measure(
                     rounds.setdefault(generator.name, []).append(measure_until_idle(generator, load, arguments))
             rates = (f"{name} {own[-1]['operations_per_s']:,.0f}/s" for name, own in rounds.items())
             print(
-                f"round {number + 1} of {arguments.rounds}, {load.title}, {load.grpc_client} client: {', '.join(rates)}",
+                f"round {number + 1} of {arguments.rounds}, {load.title}, "
+                f"{load.grpc_client} client: {', '.join(rates)}",
                 flush=True,
             )
     return found
@@ -300,7 +303,10 @@ def run(arguments: argparse.Namespace, folder: Path) -> dict[str, object]:
 
 
 def exit_on_signal(number: int, _: object) -> None:
-    """Exits through SystemExit, which stops all processes and deletes their folders. Ignores further signals meanwhile."""
+    """Exits through SystemExit, which stops all processes and deletes their folders.
+
+    Ignores further signals meanwhile.
+    """
     for signal_number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(signal_number, signal.SIG_IGN)
     sys.exit(128 + number)

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Draws latency against throughput, and the CPU time of a send by component.
 
-    peers.py --only etcd --grpc-clients stock --loads single,16,leader,256,spread,many --seconds 3 --warmup-seconds 1 --json FIGURES
+    peers.py --only etcd --grpc-clients stock --loads single,16,leader,256,spread,many \
+        --seconds 3 --warmup-seconds 1 --json FIGURES
     plots.py FIGURES docs/images/sends.svg
 """
 import argparse
@@ -110,7 +111,8 @@ def main() -> None:
     arguments.svg.write_text(
         "\n".join(
             [
-                '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 760 300" font-family="sans-serif" font-size="12" fill="#555">',
+                '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 760 300" '
+                'font-family="sans-serif" font-size="12" fill="#555">',
                 '<rect width="100%" height="100%" fill="#fff"/>',
                 *curves(loads, 45),
                 *costs(loads, 425),

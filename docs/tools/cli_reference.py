@@ -38,7 +38,10 @@ def parameter_table(title: str, parameters: Rows) -> Iterator[str]:
 
 
 def footer(command: Command) -> Iterator[str]:
-    """Renders the text at the end of a command's --help. A paragraph that begins with "Example" becomes a code block."""
+    """Renders the text at the end of a command's --help.
+
+    A paragraph that begins with "Example" becomes a code block.
+    """
     for paragraph in filter(None, command.footer.split("\n\n")):
         title, _, lines = paragraph.partition("\n")
         if title.startswith("Example"):

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Generates the diagrams in docs/images/lab that the README and the manual show, with `parley-lab replay --svg`.
 
-NAME.svg shows src/lab/counterexamples/NAME.json under its own protocol, and NAME-raft.svg shows the same faults under Raft.
-To add a diagram, link to it from a page and run this script.
+NAME.svg shows src/lab/counterexamples/NAME.json under its own protocol, and NAME-raft.svg shows the same faults under
+Raft. To add a diagram, link to it from a page and run this script.
 """
 import json
 import re
@@ -48,7 +48,8 @@ def main() -> None:
     if arguments.check and outdated:
         names = ", ".join(path.name for path in outdated)
         sys.exit(
-            f"These diagrams are missing, unused or out of date: {names}. To update them, run docs/tools/lab_diagrams.py."
+            f"These diagrams are missing, unused or out of date: {names}. "
+            "To update them, run docs/tools/lab_diagrams.py."
         )
     IMAGES.mkdir(exist_ok=True)
     for path in outdated:

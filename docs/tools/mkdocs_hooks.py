@@ -1,7 +1,7 @@
 """Adapts the pages, which are written to be read in the repository, to the site that MkDocs builds (see mkdocs.yml).
 
-A page may link to any file of the repository. MkDocs knows only the files in docs/, so these hooks add every linked file
-to the site, below repository/, and redirect the links. A source file is shown as a page with one code block.
+A page may link to any file of the repository. MkDocs knows only the files in docs/, so these hooks add every linked
+file to the site, below repository/, and redirect the links. A source file is shown as a page with one code block.
 """
 import os
 import re

@@ -40,7 +40,10 @@ def parse_arguments(description: str, needs_programs: bool = False) -> argparse.
 
 
 def write_or_check(page: str, script: str, blocks: Iterable[str], check: bool) -> None:
-    """Writes the Markdown blocks to the page. With `check`, exits with an error instead if that would change the page."""
+    """Writes the Markdown blocks to the page.
+
+    With `check`, exits with an error instead if that would change the page.
+    """
     text = "\n\n".join(blocks) + "\n"
     headings = re.findall(r"^#+ (.+)$", text.lower(), re.MULTILINE)
     if repeated := sorted({heading for heading in headings if headings.count(heading) > 1}):

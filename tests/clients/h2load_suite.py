@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Loads a node with nghttp2's h2load. Every request must succeed, and so must another client's sends during the load."""
+"""Loads a node with nghttp2's h2load.
+
+Every request must succeed, and so must another client's sends during the load.
+"""
 import os
 import subprocess
 import sys

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""One journey through the web app in WebKit, Safari's engine: register, answer in a thread, chat, share a file, and fail over.
+"""One journey through the web app in WebKit, Safari's engine: register, answer in a thread, chat, share a file, and
+fail over.
 
 Usage: xvfb-run -a webkit_journey.py BUILD
 
@@ -143,7 +144,9 @@ class Journey:
         self.expect_text("[role=log]", "So am I")
 
     def take_screenshot(self):
-        """This step comes before any file is opened: the driver can hang on a screenshot once a second tab has existed."""
+        """This step comes before any file is opened: the driver can hang on a screenshot once a second tab has
+        existed.
+        """
         self.browser.save_screenshot(str(self.cluster.build / "webkit.png"))
 
     def check_what_bob_received(self):

@@ -1,7 +1,8 @@
 """Tests that clones share the compiler cache, and that the cache never returns outdated object code.
 
-Each test builds a tiny project with Parley's real presets and the scripts in the folder cmake, using a cache of its own.
-The project's program prints two values: one from a precompiled header, and one from a source file of a unity build.
+Each test builds a tiny project with Parley's real presets and the scripts in the folder cmake, using a cache of its
+own. The project's program prints two values: one from a precompiled header, and one from a source file of a unity
+build.
 """
 import os
 import shutil

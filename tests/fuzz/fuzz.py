@@ -123,7 +123,8 @@ def seed_inputs() -> dict[str, list[bytes]]:
         ],
         "backup": backups,
         "repository": [
-            b"<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Key>a</Key><Size>1</Size></Contents></ListBucketResult>",
+            b"<ListBucketResult><IsTruncated>false</IsTruncated>"
+            b"<Contents><Key>a</Key><Size>1</Size></Contents></ListBucketResult>",
             b"<Error><Code>A</Code><Message>b</Message></Error>",
             b"[default]\naws_access_key_id = a\naws_secret_access_key = b",
             b"s3://bucket/prefix",
@@ -139,7 +140,8 @@ def seed_inputs() -> dict[str, list[bytes]]:
             for line in re.findall(rb"^#(\w.*)", (ROOT / "packaging/parleyd.toml").read_bytes(), re.MULTILINE)
         ],
         "acme": [
-            b'{"status":"pending","authorizations":["u"],"finalize":"u","error":{"type":"t","subproblems":[{"detail":"d"}]},'
+            b'{"status":"pending","authorizations":["u"],"finalize":"u",'
+            b'"error":{"type":"t","subproblems":[{"detail":"d"}]},'
             b'"challenges":[{"type":"http-01","url":"u","token":"t"}],"newNonce":"u","newAccount":"u","newOrder":"u",'
             b'"suggestedWindow":{"start":"2027-01-15T08:00:00Z","end":"2027-01-15T10:00:00.5+01:00"}}',
             b"Fri, 15 Jan 2027 09:00:00 GMT",
@@ -148,10 +150,8 @@ def seed_inputs() -> dict[str, list[bytes]]:
         ],
         "web_push": [
             b"https://push.example.net:8443/a?b\n"
-            b"BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4\nBTBZMqHH6r4Tts7J/aSIgg==\n"
-            + contact
-            + b"\nAnn\nhttps://example.org/#7\nroom-7\n"
-            + 'ä"👍'.encode() * 150
+            b"BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4\n"
+            b"BTBZMqHH6r4Tts7J/aSIgg==\n" + contact + b"\nAnn\nhttps://example.org/#7\nroom-7\n" + 'ä"👍'.encode() * 150
             for contact in (b"mailto:ann@example.org", b"https://example.org")
         ],
         "delivery_positions": [b"\x01" + bytes(8) + (b"\x01" + bytes(19)) * 2 + bytes(24)],
@@ -179,7 +179,8 @@ def seed_inputs() -> dict[str, list[bytes]]:
         "webhook": [path.read_bytes() for path in sorted(ROOT.glob("tests/webhooks/payloads/*.json"))]
         + [b"a=1&payload=%7B%22text%22%3A%22a+%40b%22%2C%22link_names%22%3A1%7D", b"whsec_" + b"A" * 32],
         "mrkdwn": [
-            b"*a _b_* ~c~ `d` ```e\n<http://f|g>```\n&gt; <https://h/(i)|[j]> <@U1|k> <#C1> @l https://m/?n=@o\n- [p](http://q)",
+            b"*a _b_* ~c~ `d` ```e\n<http://f|g>```\n"
+            b"&gt; <https://h/(i)|[j]> <@U1|k> <#C1> @l https://m/?n=@o\n- [p](http://q)",
             "<!here> <!subteam^S1|@a> <!date^1800000000^{date_long} {time}^https://b|c>\n>>> *会* <mailto:d@e>".encode(),
         ],
         "export": [path.read_bytes() for path in sorted(ROOT.glob("tests/fuzz/exports/*"))],
@@ -238,7 +239,8 @@ def fuzz(parser: str, inputs: list[bytes], seconds: int) -> bool:
         print(f"{parser}: FAILED\n{output[-5_000:]}", flush=True)
         return False
     print(
-        f"{parser}: clean after {int(summary[1]):,} inputs and {usage.ru_utime + usage.ru_stime:,.0f} s of CPU time, {summary[2]} edges",
+        f"{parser}: clean after {int(summary[1]):,} inputs and "
+        f"{usage.ru_utime + usage.ru_stime:,.0f} s of CPU time, {summary[2]} edges",
         flush=True,
     )
     return True

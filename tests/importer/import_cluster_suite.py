@@ -129,7 +129,8 @@ class OneNode(ProgramTest):
         later = SLACK | {
             "küche/2024-01-02.json": json.dumps([{"user": "U1", "ts": "1704200000.000100", "text": "a\ab"}]).encode()
         }
-        # The second run adds nothing. It still lists the change, because the first run could have failed before its report.
+        # The second run adds nothing. It still lists the change, because the first run could have failed before its
+        # report.
         for _ in range(2):
             self.assertRegex(self.run_import(later), "may include some .*\n\nChanged:\n  Messages from which control")
 
@@ -224,7 +225,10 @@ class OneNode(ProgramTest):
     def test_stopped_import_can_be_abandoned_and_later_finished(self):
         token = register(self.node, "ann")
         self.admin("limits", "--cluster", "1")
-        first_post = b'{"type": "direct_post", "direct_post": {"channel_members": ["ann"], "user": "ann", "create_at": 1, "message": "a"}}'
+        first_post = (
+            b'{"type": "direct_post", "direct_post": '
+            b'{"channel_members": ["ann"], "user": "ann", "create_at": 1, "message": "a"}}'
+        )
         files = MATTERMOST | {
             "import.jsonl": MATTERMOST["import.jsonl"].replace(b'"create_at": 1', b'"create_at": 2') + first_post
         }

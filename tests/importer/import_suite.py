@@ -28,10 +28,12 @@ SLACK = {
 
 MATTERMOST = {
     "data/a/plan.txt": b"12345",
-    "import.jsonl": b"""{"type": "version", "version": 1}
-{"type": "user", "user": {"username": "ann"}}
-{"type": "direct_post", "direct_post": {"channel_members": ["ann"], "user": "ann", "create_at": 1, "attachments": [{"path": "a/plan.txt"}]}}
-""",
+    "import.jsonl": (
+        b'{"type": "version", "version": 1}\n'
+        b'{"type": "user", "user": {"username": "ann"}}\n'
+        b'{"type": "direct_post", "direct_post": '
+        b'{"channel_members": ["ann"], "user": "ann", "create_at": 1, "attachments": [{"path": "a/plan.txt"}]}}\n'
+    ),
 }
 
 

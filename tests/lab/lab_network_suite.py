@@ -307,7 +307,10 @@ class Client(LabTest):
         )
 
     def test_continues_after_a_failed_line_and_exits_with_its_code(self):
-        script = f"login nobody secret\nmesages\nmessages\nlogin alice\n{'x' * 9000}\ncreate-account alice secret\nquit\naccounts\n"
+        script = (
+            f"login nobody secret\nmesages\nmessages\nlogin alice\n{'x' * 9000}\n"
+            "create-account alice secret\nquit\naccounts\n"
+        )
         output = self.command(*self.one_server(), "--json", stdin=script, code=1)
         results = [json.loads(line) for line in output.splitlines()]
         self.assertEqual(

@@ -199,7 +199,9 @@ class Tree:
 
 
 def self_check():
-    """Tests this checker: it must accept a small correct tree, and report each forbidden include that is added to it."""
+    """Tests this checker: it must accept a small correct tree, and report each forbidden include that is
+    added to it.
+    """
     clean = {
         "base/ids.h": "#pragma once\n#include <cstdint>\n",
         "raft/core.h": '#include "base/ids.h"\n',

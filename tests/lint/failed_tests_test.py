@@ -9,7 +9,10 @@ SCRIPT = Path(__file__).resolve().parents[2] / "scripts/failed_tests.awk"
 
 
 def summarize(**scripts):
-    """Runs each shell script as a CTest test with the given name. Returns the lines of the summary, without indentation."""
+    """Runs each shell script as a CTest test with the given name.
+
+    Returns the lines of the summary, without indentation.
+    """
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "CTestTestfile.cmake").write_text(
             "".join(

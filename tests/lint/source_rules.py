@@ -64,7 +64,10 @@ def opens_function(head: str) -> bool:
 
 
 def functions(text: str) -> Iterator[tuple[int, int, str]]:
-    """Yields the first line, the last line and the head of each function. Lambdas and local types count as part of it."""
+    """Yields the first line, the last line and the head of each function.
+
+    Lambdas and local types count as part of it.
+    """
     text = PREPROCESSOR.sub(blank, LITERAL_OR_COMMENT.sub(blank, text))
     stack: list[tuple[str, int]] = []  # The kind of each open brace, and the position of its head.
     head_start = 0
@@ -132,7 +135,10 @@ def self_check() -> Iterator[str]:
     body = "  step();\n" * (MAX_FUNCTION_LINES + 1)
     short = "  step();\n" * (MAX_FUNCTION_LINES - 2)
     clean = {
-        "src/a/a.h": "#pragma once\nnamespace a {\nclass A {\n public:\n  A() : x_{1}, y_(2) {}\n  int f() { return '\"'; }\n};\n}\n",
+        "src/a/a.h": (
+            "#pragma once\nnamespace a {\n"
+            "class A {\n public:\n  A() : x_{1}, y_(2) {}\n  int f() { return '\"'; }\n};\n}\n"
+        ),
         "src/a/a.cc": f"namespace a {{\nint f(int a = 3) {{\n{short}}}\nint g() {{\n{short}}}\n}}\n",
         "src/a/table.cc": "namespace a {\nconst int kTable[] = {\n" + "  1,\n" * 100 + "};\n}\n",
         "tests/a/wait_until.h": "#pragma once\nvoid f() { std::this_thread::sleep_for(step); }\n",

@@ -211,6 +211,7 @@ class ActivityWorkload(RoomWorkload):
                 (each.id, expected_summary(model.replies[each.id])) for each in model.by_room[room]
             ], f"room {room} has other messages or threads"
         return (
-            f"{len(self.journal):,} writes, {sum(map(bool, model.replies.values())):,} threads, {items:,} activity items, "
+            f"{len(self.journal):,} writes, {sum(map(bool, model.replies.values())):,} threads, "
+            f"{items:,} activity items, "
             f"{self.kills} leaders killed: every count and item equals the model's"
         )

@@ -1,4 +1,6 @@
-"""What the suite and the soak for CA rotation share: a cluster with one TLS folder for each node, and a measured load."""
+"""What the suite and the soak for CA rotation share: a cluster with one TLS folder for each node, and a
+measured load.
+"""
 import contextlib
 import http.client
 import json

@@ -158,7 +158,8 @@ class Files(CliTest):
         self.assertTrue((self.folder / f'out/files/{file}/_"<ä>#.bin').read_bytes() == content)
         self.assertRegex(
             (self.folder / "out/messages.html").read_text(),
-            f'file deleted.*\n.*file lost.*\n.*href="files/{file}/_%22%3C%C3%A4%3E%23.bin" dir="auto">."&lt;ä&gt;#.bin</a>',
+            "file deleted.*\n.*file lost.*\n"
+            f'.*href="files/{file}/_%22%3C%C3%A4%3E%23.bin" dir="auto">."&lt;ä&gt;#.bin</a>',
         )
 
     def test_concurrent_downloads_do_not_overwrite_each_other(self) -> None:

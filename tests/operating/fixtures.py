@@ -1,4 +1,6 @@
-"""Base classes and helpers for the tests in this folder, which use the built programs as an operator or a user would."""
+"""Base classes and helpers for the tests in this folder, which use the built programs as an operator or a
+user would.
+"""
 import contextlib
 import http.client
 import json
@@ -212,7 +214,10 @@ class ProgramTest(unittest.TestCase):
         return self.command(BUILD / "parley", "--password-stdin", *arguments, code=code, stdin=PASSWORD + "\n")
 
     def cluster(self, count: int, name: str = ".", tls: bool = False) -> Cluster:
-        """Creates a cluster in the sub-folder `name`, without starting it. With TLS, all nodes share one folder `tls`."""
+        """Creates a cluster in the sub-folder `name`, without starting it.
+
+        With TLS, all nodes share one folder `tls`.
+        """
         (self.folder / name).mkdir(exist_ok=True)
         cluster = self.enterContext(Cluster(BUILD, self.folder / name, count))
         if tls:

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Tests bots and hooks on real nodes, with third-party senders, a receiver on loopback, and the CLI that manages them."""
+"""Tests bots and hooks on real nodes, with third-party senders, a receiver on loopback, and the CLI that
+manages them.
+"""
 import json
 import os
 import pty

@@ -1,4 +1,6 @@
-"""The base class of the tests that follow the operator's manual on virtual machines, and the ACME server that they use."""
+"""The base class of the tests that follow the operator's manual on virtual machines, and the ACME server that
+they use.
+"""
 import json
 import os
 import re
@@ -114,7 +116,8 @@ class ManualTest(ProgramTest):
             """apt-get install -y nginx curl
                         echo "$PROXY" >/etc/nginx/conf.d/pebble.conf
                         systemctl restart nginx
-                        systemd-run --unit=pebble --setenv=PEBBLE_VA_NOSLEEP=1 /root/pebble -config /root/pebble.json""",
+                        systemd-run --unit=pebble --setenv=PEBBLE_VA_NOSLEEP=1 /root/pebble """
+            "-config /root/pebble.json",
             PROXY=PEBBLE_PROXY,
         )
         (self.folder / "pebble-root.crt").write_text(self.acme.retry("curl -fsk https://127.0.0.1:15000/roots/0"))

@@ -19,7 +19,9 @@ MONITORING_FOLDER = ROOT / "packaging/monitoring"
 
 class Monitoring(ProgramTest):
     def start_prometheus(self, cluster: Cluster) -> None:
-        """Sets Prometheus up as docs/operate/monitor.md describes, but with the cluster's addresses and short intervals."""
+        """Sets Prometheus up as docs/operate/monitor.md describes, but with the cluster's addresses and short
+        intervals.
+        """
         (documented,) = re.findall(r"^```yaml\n(.*?)^```", PAGES["monitor"], re.MULTILINE | re.DOTALL)
         config = yaml.safe_load(documented) | {"global": {"scrape_interval": "1s", "evaluation_interval": "1s"}}
         config["scrape_configs"][0]["static_configs"][0]["targets"] = [

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Tests what gets installed: the package's files, the settings, man pages, completions, and notifications to systemd."""
+"""Tests what gets installed: the package's files, the settings, man pages, completions, and notifications to
+systemd.
+"""
 import gzip
 import os
 import re
@@ -125,9 +127,11 @@ class Package(ProgramTest):
         }.items():
             program, *_, last = words = line.split()
             scripts = {
-                "bash": f"source share/bash-completion/completions/{program}; COMP_WORDS=({line}) COMP_CWORD={len(words) - 1}; "
+                "bash": f"source share/bash-completion/completions/{program}; "
+                f"COMP_WORDS=({line}) COMP_CWORD={len(words) - 1}; "
                 f"_{program} {program} {last}; printf '%s\\n' ${{COMPREPLY[@]}}",
-                "zsh": f"{ZSH_STUBS} words=({line}) CURRENT={len(words)} PREFIX={last}; f share/zsh/vendor-completions/_{program}",
+                "zsh": f"{ZSH_STUBS} words=({line}) CURRENT={len(words)} PREFIX={last}; "
+                f"f share/zsh/vendor-completions/_{program}",
                 "fish": f"source share/fish/vendor_completions.d/{program}.fish; complete -C '{line}' | cut -f1",
             }
             for shell, script in scripts.items():

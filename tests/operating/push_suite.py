@@ -230,8 +230,9 @@ class Restores(BobsDevices, HookTest):
     """Restores a chat that has a push subscription, a bot's token, an incoming hook and an outgoing hook."""
 
     def back_up_with_failed_deliveries(self) -> int:
-        """Writes a backup, stops the cluster, and restores the backup into new/n1. Returns the id of a message whose push
-        and call had not been delivered at the time of the backup.
+        """Writes a backup, stops the cluster, and restores the backup into new/n1.
+
+        Returns the id of a message whose push and call had not been delivered at the time of the backup.
         """
         self.receiver = self.enterContext(Receiver(self.receiver_pem))
         self.push_key = self.call("PushService/GetPushKey", self.bob)["serverKey"]

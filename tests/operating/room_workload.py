@@ -266,6 +266,7 @@ class RoomWorkload:
                 counts = (sum(other for other, _ in new[-1_000:]), sum(map(all, new)))
                 assert (room["seat"]["unreadCount"], room["seat"]["mentionCount"]) == counts, (user.name, room, counts)
         return (
-            f"{sum(map(len, self.expected_events.values())):,} messages, edits and reactions, delivered {sum(map(len, self.received_events.values())):,} times, "
+            f"{sum(map(len, self.expected_events.values())):,} messages, edits and reactions, "
+            f"delivered {sum(map(len, self.received_events.values())):,} times, "
             f"{self.kills} leaders killed: none missed, duplicated or reordered; all counts agree"
         )

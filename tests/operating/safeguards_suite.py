@@ -26,7 +26,10 @@ from fixtures import (
 
 class Safeguards(ProgramTest):
     def start_cluster_with_message(self, count: int) -> tuple[Cluster, str]:
-        """Starts a cluster in which every node has applied one message. Returns the cluster and the recipient's token."""
+        """Starts a cluster in which every node has applied one message.
+
+        Returns the cluster and the recipient's token.
+        """
         cluster = self.cluster(count)
         cluster.start()
         token = register(cluster)

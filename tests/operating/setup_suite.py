@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Tests `parley setup` and `parley cluster invite` without systemd. Each machine is a folder with its own loopback ports.
+"""Tests `parley setup` and `parley cluster invite` without systemd.
+
+Each machine is a folder with its own loopback ports.
 
 manual_soak.py runs the same commands on machines with systemd and an ACME server.
 """
@@ -170,7 +172,9 @@ class Setup(ProgramTest):
         return shown.decode()
 
     def scan_qr_code(self, shown, background):
-        """Draws the colored lines of a terminal into a picture with this background shade, and returns what zbarimg reads."""
+        """Draws the colored lines of a terminal into a picture with this background shade, and returns what
+        zbarimg reads.
+        """
         rows = [
             [255 * (block in light) for block in line]
             for line in re.findall(re.escape(WHITE_ON_BLACK) + "(.*?)\x1b\\[0m", shown)

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Tests TLS on real nodes: accepted and rejected connections, join tokens, an operator's certificate, and enabling TLS."""
+"""Tests TLS on real nodes: accepted and rejected connections, join tokens, an operator's certificate, and
+enabling TLS.
+"""
 import contextlib
 import json
 import os

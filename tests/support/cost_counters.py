@@ -21,7 +21,10 @@ class Cost(NamedTuple):
 
 
 def counting_library(build: Path) -> Path:
-    """Returns the library's path. A build with a sanitizer lacks the library, because the sanitizer changes the counts."""
+    """Returns the library's path.
+
+    A build with a sanitizer lacks the library, because the sanitizer changes the counts.
+    """
     return build / "tests/libparley_count_preload.so"
 
 

@@ -9,7 +9,10 @@ PAGE_BYTES = 4_096
 
 class SnapshotCost(ProgramTest):
     def restored_node(self) -> Cluster:
-        """Returns a stopped node that was restored from a backup. Its log lacks the messages, so a new node needs a snapshot."""
+        """Returns a stopped node that was restored from a backup.
+
+        Its log lacks the messages, so a new node needs a snapshot.
+        """
         cluster = self.cluster(1)
         cluster.start()
         token = register(cluster)

@@ -2,8 +2,10 @@
 
     activity_soak.py [counts | lists | replies]
 
-counts: 300 users chat in 40 rooms with threads for ten minutes, while leaders are killed. lists: the cost of Activity and
-of the room list, in a chat of the usual size and in one of ten times that size. replies: the cost of a reply in a thread.
+counts: 300 users chat in 40 rooms with threads for ten minutes, while leaders are killed.
+lists: the cost of Activity and of the room list, in a chat of the usual size and in one of ten times that size.
+replies: the cost of a reply in a thread.
+
 Without an argument, all three parts run.
 """
 import asyncio
@@ -86,7 +88,8 @@ class Activity(ProgramTest):
         usual, large = self.measure_lists(1), self.measure_lists(10)
         for name in usual:
             print(
-                f"\n{name}: {1_000 * usual[name]:.0f} µs of CPU for each element shown, and {large[name] / usual[name]:.2f} times that at ten times the size"
+                f"\n{name}: {1_000 * usual[name]:.0f} µs of CPU for each element shown, "
+                f"and {large[name] / usual[name]:.2f} times that at ten times the size"
             )
 
     def test_cost_of_a_thread_reply(self) -> None:
@@ -106,7 +109,8 @@ class Activity(ProgramTest):
 
         ratios = [cost_ms(threadId=thread) / cost_ms() for _ in range(7)]
         print(
-            f"\nCPU of a reply in a thread with 300 followers: {statistics.median(ratios):.2f} of a send ({min(ratios):.2f} to {max(ratios):.2f})"
+            f"\nCPU of a reply in a thread with 300 followers: {statistics.median(ratios):.2f} of a send "
+            f"({min(ratios):.2f} to {max(ratios):.2f})"
         )
 
 

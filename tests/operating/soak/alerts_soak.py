@@ -62,7 +62,8 @@ class Alerts(HookTest):
         sender.fire(*fired)
         repeated = self.wait_for_alerts(fired)
         print(
-            f"\n{count:,} alerts at once, with {limit}: all arrived within {time.monotonic() - started:.1f} s, {repeated} posted again"
+            f"\n{count:,} alerts at once, with {limit}: "
+            f"all arrived within {time.monotonic() - started:.1f} s, {repeated} posted again"
         )
 
     def test_storm_arrives_under_the_default_rate_limit(self) -> None:

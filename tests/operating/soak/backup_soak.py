@@ -36,8 +36,9 @@ class LargeBackup(ProgramTest):
         self.assertIn(backup["stateHash"], self.command(BUILD / "parleyd", "--data", "new/n1", "--restore", "file"))
         file = bytearray((self.folder / "file").read_bytes())
         print(
-            f"{MESSAGES:,} messages: {len(file) >> 20} MiB in {backed_up - started:.1f} s, the longest send meanwhile "
-            f"{max(latencies_s) * 1_000:.0f} ms; restored in {time.monotonic() - backed_up:.1f} s with state hash {backup['stateHash']}"
+            f"{MESSAGES:,} messages: {len(file) >> 20} MiB in {backed_up - started:.1f} s, "
+            f"the longest send meanwhile {max(latencies_s) * 1_000:.0f} ms; "
+            f"restored in {time.monotonic() - backed_up:.1f} s with state hash {backup['stateHash']}"
         )
         new.start()
         self.assertTrue(inbox(new, ben) == inbox(old, ben))

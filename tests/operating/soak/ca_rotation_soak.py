@@ -13,7 +13,8 @@ class CaRotationSoak(RotationTest):
     def measure(self, nodes: int) -> None:
         cluster, load = self.rotate_under_load(nodes, SENDERS, interval_s=0.005, rotations=ROTATIONS)
         print(
-            f"\n{nodes} nodes, {SENDERS} senders, {ROTATIONS} rotations: {len(load.acknowledged):,} messages, none lost; "
+            f"\n{nodes} nodes, {SENDERS} senders, {ROTATIONS} rotations: "
+            f"{len(load.acknowledged):,} messages, none lost; "
             f"{load.retries} retries; longest pause {load.longest_pause_s * 1000:.0f} ms"
         )
         self.assertLess(load.longest_pause_s, 1)

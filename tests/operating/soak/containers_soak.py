@@ -107,7 +107,9 @@ class Containers(ProgramTest):
         )
 
     def run_documented(self, script: str) -> str:
-        """Runs a documented script with this test's own volumes, container and image, so that a real chat stays untouched."""
+        """Runs a documented script with this test's own volumes, container and image, so that a real chat stays
+        untouched.
+        """
         script = script.replace("-v parley-", f"-v {PROJECT}-")
         script = re.sub(r"(--name|exec|stop|start) parley\b", rf"\1 {PROJECT}", script)
         script = re.sub(r"(\$VOLUMES|--entrypoint parley) parley ", rf"\1 {self.image} ", script)

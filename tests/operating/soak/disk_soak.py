@@ -2,8 +2,8 @@
 
     disk_soak.py [MESSAGES] [--json FILE]
 
-Fails if a message permanently takes more than 400 bytes. That total leaves out the stored results, which expire after 24
-hours, and the log and SQLite's WAL, whose sizes are bounded.
+Fails if a message permanently takes more than 400 bytes. That total leaves out the stored results, which expire after
+24 hours, and the log and SQLite's WAL, whose sizes are bounded.
 """
 import argparse
 import contextlib

@@ -64,7 +64,8 @@ class LargeExport(ProgramTest):
             )
             size_mb = (self.folder / summary["folder"] / "messages.jsonl").stat().st_size / 1e6
             print(
-                f"{sent:,} messages: {elapsed_s:.1f} s, {1e6 * cpu_s / sent:.1f} µs of CPU each, {peak_mib:.0f} MiB of memory, "
+                f"{sent:,} messages: {elapsed_s:.1f} s, {1e6 * cpu_s / sent:.1f} µs of CPU each, "
+                f"{peak_mib:.0f} MiB of memory, "
                 f"{size_mb:.0f} MB on disk; the slowest send meanwhile took {max(latencies_s) * 1_000:.0f} ms",
                 flush=True,
             )

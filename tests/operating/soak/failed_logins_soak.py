@@ -46,7 +46,8 @@ class FailedLogins(ProgramTest):
                     waits[source].append(time.monotonic() - sent_at)
         evaluated = sum(each.result() for each in guessers)
         print(
-            f"\n{ADDRESSES * ATTEMPTS_PER_ADDRESS:,} guesses in {time.monotonic() - started:.0f} s, {evaluated} answered (budget {budget})"
+            f"\n{ADDRESSES * ATTEMPTS_PER_ADDRESS:,} guesses in {time.monotonic() - started:.0f} s, "
+            f"{evaluated} answered (budget {budget})"
         )
         for source, seconds in waits.items():
             print(f"the owner from {source}: {len(seconds)} times, at most {max(seconds):.2f} s")

@@ -100,8 +100,9 @@ class FilesSoak(CliTest):
         return duration_s(lambda: self.run_as("ann", "send", "ann", "--file", "large"))
 
     def verify(self) -> None:
-        """Waits until every node has checked its blobs, and expects that none is missing. While `self.position` is 0, the
-        nodes only check that the blobs exist, and do not read them.
+        """Waits until every node has checked its blobs, and expects that none is missing.
+
+        While `self.position` is 0, the nodes only check that the blobs exist, and do not read them.
         """
         while not all(node["finished"] for node in self.verification_status()):
             pass
@@ -127,7 +128,8 @@ class FilesSoak(CliTest):
         self.run_as("ann", "admin", "limits", "--file", "1GB", "--account", "9TB", "--cluster", "9TB")
         with ThreadPoolExecutor(SENDERS) as pool:
             print(
-                f"\n{FILES:,} small files: {FILES / duration_s(lambda: list(pool.map(self.send_small, range(SENDERS)))):.0f} a second",
+                f"\n{FILES:,} small files: "
+                f"{FILES / duration_s(lambda: list(pool.map(self.send_small, range(SENDERS)))):.0f} a second",
                 flush=True,
             )
             count = max(
@@ -148,7 +150,8 @@ class FilesSoak(CliTest):
             )
         )
         print(
-            f"{count * LARGE_FILE_BYTES / 1e9:.1f} GB in large files: up {LARGE_FILE_BYTES / up_s / 1e6:.0f} MB/s, down {LARGE_FILE_BYTES / down_s / 1e6:.0f}; "
+            f"{count * LARGE_FILE_BYTES / 1e9:.1f} GB in large files: "
+            f"up {LARGE_FILE_BYTES / up_s / 1e6:.0f} MB/s, down {LARGE_FILE_BYTES / down_s / 1e6:.0f}; "
             f"sends beside an upload {describe_latency(times_s)}",
             flush=True,
         )
@@ -165,7 +168,8 @@ class FilesSoak(CliTest):
         times_s = [{name: connection.timed_send() for name, connection in connections.items()} for _ in range(5_000)]
         for name, (cluster, _) in clusters.items():
             print(
-                f"{name}: ready in {statistics.median(starts_s[name]):.2f} s, {max(memory_mib(each.pid, 'VmRSS') for each in cluster.running.values())} MiB, "
+                f"{name}: ready in {statistics.median(starts_s[name]):.2f} s, "
+                f"{max(memory_mib(each.pid, 'VmRSS') for each in cluster.running.values())} MiB, "
                 f"sends {describe_latency([pair[name] for pair in times_s])}",
                 flush=True,
             )
@@ -190,7 +194,8 @@ class FilesSoak(CliTest):
         shutil.rmtree(self.folder / "n3")
         self.position = 0
         print(
-            f"a wiped node is ready in {duration_s(lambda: self.nodes.start_node(3)):.0f} s, and has all files {duration_s(self.verify):.0f} s later"
+            f"a wiped node is ready in {duration_s(lambda: self.nodes.start_node(3)):.0f} s, "
+            f"and has all files {duration_s(self.verify):.0f} s later"
         )
 
 

@@ -140,7 +140,8 @@ class Speed(ProgramTest):
                 shutil.rmtree(export)
                 to_many, to_one = map(statistics.median, ratios)
                 print(
-                    f"  medians: {to_many:.2f} times the batched sends, and {to_one:.2f} times those into a single conversation"
+                    f"  medians: {to_many:.2f} times the batched sends, "
+                    f"and {to_one:.2f} times those into a single conversation"
                 )
                 self.assertLessEqual(max(peaks_mib), 1.2 * small_mib, "the memory grows with the number of messages")
                 self.assertGreaterEqual(min(to_many, to_one), 0.5)

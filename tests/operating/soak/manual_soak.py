@@ -203,8 +203,9 @@ class ByHand(ManualTest):
         succeed, and restarts that node.
         """
         get_status = (
-            "curl -fsS --max-time 3 --cacert authority.crt -H 'Origin: https://chat.example.org' --json {} --oauth2-bearer "
-            "$(grep ^token .config/parley/default.toml | cut -d\\' -f2) https://chat.example.org/parley.v1.ClusterService/GetStatus"
+            "curl -fsS --max-time 3 --cacert authority.crt -H 'Origin: https://chat.example.org' "
+            "--json {} --oauth2-bearer $(grep ^token .config/parley/default.toml | cut -d\\' -f2) "
+            "https://chat.example.org/parley.v1.ClusterService/GetStatus"
         )
         for signal in signals:
             node = self.nodes[json.loads(self.laptop.retry(get_status))["nodeId"]]

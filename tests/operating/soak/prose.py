@@ -1,4 +1,6 @@
-"""Generates message bodies with the word statistics of English prose, for measurements that involve the search index."""
+"""Generates message bodies with the word statistics of English prose, for measurements that involve the
+search index.
+"""
 import itertools
 import math
 import random
@@ -6,10 +8,15 @@ import random
 BODY_BYTES = 200
 VOCABULARY_SIZE = 50_000
 # The most frequent words of English, the most frequent first.
-COMMON_WORDS = """the of and to a in is that it for i you was with on as have be at this not are but he from by or we they an his
-had will all one can there if so what my would about which their has do were up out when me more no been your just like who
-she her them some time than into its could our only then new other now also get how these people any him first know think
-see two may over after well should because make very good most us did even back where way""".split()
+COMMON_WORDS = (
+    "the of and to a in is that it for i you was with on as have "
+    "be at this not are but he from by or we they an his\n"
+    "had will all one can there if so what my would about which their "
+    "has do were up out when me more no been your just like who\n"
+    "she her them some time than into its could our only then new "
+    "other now also get how these people any him first know think\n"
+    "see two may over after well should because make very good most us did even back where way"
+).split()
 # Each letter appears about as often as in English.
 LETTERS = "eeeeeeeeeeeetttttttttaaaaaaaaoooooooiiiiiiinnnnnnnsssssshhhhhrrrrrrddddllllcccuuummwwffggyyppbvkjxqz"
 

@@ -1,4 +1,6 @@
-"""A single node with users, rooms and any number of prose messages, for measurements that depend on the amount of data."""
+"""A single node with users, rooms and any number of prose messages, for measurements that depend on the amount
+of data.
+"""
 from collections.abc import Callable
 from typing import Any
 
@@ -13,7 +15,10 @@ MESSAGES_PER_CALL = 1_000
 
 
 class ProseChat:
-    """All users are members of the first 40 rooms. `owner` owns all 500 rooms, and `member` is one of the other users."""
+    """All users are members of the first 40 rooms.
+
+    `owner` owns all 500 rooms, and `member` is one of the other users.
+    """
 
     def __init__(self, node: Cluster) -> None:
         self.node = node

@@ -173,8 +173,10 @@ class Push(PushTest):
         pushes = sum(map(len, self.arrived.values()))
         self.assertEqual(set(self.arrived), {stream for stream, _, _ in self.due}, "no push was sent that was not due")
         print(
-            f"\n{SUBSCRIBERS:,} subscriptions, {MESSAGES + ANNOUNCEMENTS:,} messages, {KILLS} killed leaders: none of {len(self.due):,} due "
-            f"notifications is missing, and {pushes - len(self.due):,} pushes were repeats; the longest delay was {max(self.delays_s()):.1f} s"
+            f"\n{SUBSCRIBERS:,} subscriptions, {MESSAGES + ANNOUNCEMENTS:,} messages, {KILLS} killed leaders: "
+            f"none of {len(self.due):,} due notifications is missing, "
+            f"and {pushes - len(self.due):,} pushes were repeats; "
+            f"the longest delay was {max(self.delays_s()):.1f} s"
         )
 
     def test_pushes_leave_within_a_second(self) -> None:
@@ -185,7 +187,8 @@ class Push(PushTest):
         self.wait_for_all_pushes()
         delays_s = self.delays_s()
         print(
-            f"\nfrom the start of a send to its push, at {SENDS_PER_S} sends/s: p50 {1_000 * percentile(delays_s, 0.5):.0f} ms, "
+            f"\nfrom the start of a send to its push, at {SENDS_PER_S} sends/s: "
+            f"p50 {1_000 * percentile(delays_s, 0.5):.0f} ms, "
             f"p99 {1_000 * percentile(delays_s, 0.99):.0f} ms"
         )
 
@@ -195,8 +198,9 @@ class Push(PushTest):
         announce()
         self.wait_for_all_pushes()
         print(
-            f"one message to {SUBSCRIBERS:,} subscribers: p99 {1_000 * percentile(self.delays_s(), 0.99):.0f} ms, including the push "
-            f"service's own work; at most {1e6 * (self.nodes.cpu_seconds() - cpu_before_s) / SUBSCRIBERS:.0f} µs of the nodes' CPU per push"
+            f"one message to {SUBSCRIBERS:,} subscribers: "
+            f"p99 {1_000 * percentile(self.delays_s(), 0.99):.0f} ms, including the push service's own work; "
+            f"at most {1e6 * (self.nodes.cpu_seconds() - cpu_before_s) / SUBSCRIBERS:.0f} µs of the nodes' CPU per push"
         )
         self.assertLess(percentile(delays_s, 0.99), 1)
 
@@ -277,7 +281,8 @@ class Push(PushTest):
         # The assertion below uses the totals over all rounds, and not the median round. A median could ignore the
         # rounds in which the pushes time out.
         print(
-            f"\nCPU per send of all nodes, and its ratio to the first line (in total; median and range of {COST_ROUNDS} rounds):"
+            "\nCPU per send of all nodes, and its ratio to the first line "
+            f"(in total; median and range of {COST_ROUNDS} rounds):"
         )
         costs_us = {}
         baseline = next(iter(clusters))
@@ -286,7 +291,8 @@ class Push(PushTest):
             costs_us[name] = 1e6 * cpu / sends
             ratios = [(each[index][0] / each[index][1]) / (each[0][0] / each[0][1]) for each in rounds]
             print(
-                f"{name}: {costs_us[name]:.1f} µs for each of {sends:,.0f} sends, {costs_us[name] / costs_us[baseline]:.3f}; "
+                f"{name}: {costs_us[name]:.1f} µs for each of {sends:,.0f} sends, "
+                f"{costs_us[name] / costs_us[baseline]:.3f}; "
                 f"{statistics.median(ratios):.3f} ({min(ratios):.3f} to {max(ratios):.3f})"
             )
         self.assertLessEqual(max(costs_us.values()) / costs_us[baseline], ALLOWED_COST_RATIO, costs_us)

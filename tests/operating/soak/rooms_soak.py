@@ -56,7 +56,8 @@ class Rooms(ProgramTest):
 
         ratios = sorted(cost_s(roomId=room) / cost_s(recipient=other.name) for _ in range(7))
         print(
-            f"\nCPU of a send to 5,000 by a user in 500 rooms: {ratios[3]:.2f} of a direct one ({ratios[0]:.2f} to {ratios[-1]:.2f})"
+            f"\nCPU of a send to 5,000 by a user in 500 rooms: {ratios[3]:.2f} of a direct one "
+            f"({ratios[0]:.2f} to {ratios[-1]:.2f})"
         )
         last = cluster.call("RoomService/GetRoom", sender.token, roomId=room)["room"]["seat"]["lastMessage"][
             "messageId"

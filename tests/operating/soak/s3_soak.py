@@ -199,7 +199,8 @@ class S3Soak(ScheduledBackupTest, SeaweedFsTest):
             self.back_up_now()
             share = (self.relay.bytes - before) / TOTAL_BYTES
             print(
-                f"{title} took {time.monotonic() - started:.1f} s, and transferred {share:.2%} of {TOTAL_BYTES / 1e6:,.0f} MB; "
+                f"{title} took {time.monotonic() - started:.1f} s, "
+                f"and transferred {share:.2%} of {TOTAL_BYTES / 1e6:,.0f} MB; "
                 f"the node's peak memory is {memory_mib(self.nodes.running[1].pid)} MiB",
                 flush=True,
             )

@@ -3,8 +3,8 @@
     scale_soak.py [MESSAGES] [--json FILE]
 
 The test starts two clusters of one node each. One holds MESSAGES messages of 200 bytes of prose, and one small file for
-every 20 messages. The other holds ten times as many of both. Each operation is measured six times, and each time gives a
-pair of figures, one for each node. The first pair is a warm-up, and the result is the median ratio of the other five
+every 20 messages. The other holds ten times as many of both. Each operation is measured six times, and each time gives
+a pair of figures, one for each node. The first pair is a warm-up, and the result is the median ratio of the other five
 pairs. The CPU time of a send includes indexing it for search. The memory is the node's resident memory after the
 operation. MESSAGES must be large enough to fill a node's caches, or else the larger node uses more memory for that
 reason alone.
@@ -137,7 +137,10 @@ def prepare(node: Cluster, messages: int) -> Operations:
 
 
 def measure_pair(sides: list[Operations], operation: Callable[[Operations], None], times: int) -> list[Sample]:
-    """Returns one sample for each node. The calls alternate, so that changes in the machine's speed affect both nodes alike."""
+    """Returns one sample for each node.
+
+    The calls alternate, so that changes in the machine's speed affect both nodes alike.
+    """
     cpu_before_s = [side.node.cpu_seconds() for side in sides]
     for _ in range(times):
         for side in sides:
@@ -171,7 +174,8 @@ def main() -> int:
                 ratio = statistics.median(second / first for first, second in zip(at_small, at_large))
                 title = f"{name}, {figure}"
                 print(
-                    f"{title:36} {statistics.median(at_small):7.0f} and {statistics.median(at_large):7.0f} {unit:3}  ratio {ratio:.2f}",
+                    f"{title:36} {statistics.median(at_small):7.0f} and {statistics.median(at_large):7.0f} {unit:3}  "
+                    f"ratio {ratio:.2f}",
                     flush=True,
                 )
                 comparisons.append(

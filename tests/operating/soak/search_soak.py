@@ -4,8 +4,9 @@
 
 A second node holds 2,000 messages of 16 KB, in which the test searches for phrases.
 
-The time of a search is the node's CPU time for the first 50 hits, as the median of five. If PARLEY_BASELINE names the folder
-of another build, that build is first measured on the same data, and the test fails unless both builds return the same hits.
+The time of a search is the node's CPU time for the first 50 hits, as the median of five. If PARLEY_BASELINE names the
+folder of another build, that build is first measured on the same data, and the test fails unless both builds return the
+same hits.
 """
 import argparse
 import itertools
@@ -34,7 +35,8 @@ Hits = dict[str, list[str]]
 def queries(words: list[str]) -> list[str]:
     """Returns the queries to measure. `words` is the vocabulary, with the most frequent word first.
 
-    The slowest queries combine common words in a way that few messages do, because no full page ends those searches early.
+    The slowest queries combine common words in a way that few messages do, because no full page ends those searches
+    early.
     """
     rare = words[40_000]
     common_prefixes = " ".join(word[:3] + "*" for word in ("that", "with", "this", "have", "from"))
@@ -111,7 +113,8 @@ def measure_searches(chat: ProseChat, searches: dict[str, tuple[str, User]]) -> 
 def measure_long_messages(build: Path) -> tuple[Figures, Hits]:
     """Measures searches for phrases on a new node with long messages.
 
-    Nearly every message has the words of these phrases, and has non-ASCII characters, which are slow to split into words.
+    Nearly every message has the words of these phrases, and has non-ASCII characters, which are slow to split into
+    words.
     """
     with tempfile.TemporaryDirectory() as folder, Cluster(build, folder, 1) as node:
         chat = ProseChat(node)

@@ -255,12 +255,14 @@ def report(part: str, pairs: list[Figures]) -> None:
         flush=True,
     )
     print(
-        f"  peak memory: {median('sender memory'):.0f} MiB at the sender, {median('receiver memory'):.0f} MiB at the new node",
+        f"  peak memory: {median('sender memory'):.0f} MiB at the sender, "
+        f"{median('receiver memory'):.0f} MiB at the new node",
         flush=True,
     )
     if part in LOADS:
         print(
-            f"  usually {median('usual rate'):,.0f} sends/s, with a mean latency of {median('usual latency'):.2f} ms in the node"
+            f"  usually {median('usual rate'):,.0f} sends/s, "
+            f"with a mean latency of {median('usual latency'):.2f} ms in the node"
         )
         for name, title in (("snapshot", "all phases"), *zip(PHASES[:3], PHASES), ("baseline", "baseline")):
             print(

@@ -59,9 +59,9 @@ def main(seconds: int = 600, clients: int = 64) -> int:
     report = json.loads(bench.stdout.splitlines()[-1])
     print(*events, sep="\n")
     print(
-        f"{clients} clients for {seconds} s: {report['acknowledged_per_s']:.0f} sends/s, p99 {report['p99_ms']:.1f} ms, "
-        f"longest gap {report['longest_gap_ms']:.0f} ms, {sum('disk is stalled' in line for line in events)} disk stalls, "
-        f"{elections} elections"
+        f"{clients} clients for {seconds} s: {report['acknowledged_per_s']:.0f} sends/s, "
+        f"p99 {report['p99_ms']:.1f} ms, longest gap {report['longest_gap_ms']:.0f} ms, "
+        f"{sum('disk is stalled' in line for line in events)} disk stalls, {elections} elections"
     )
     return 1 if elections else 0
 

@@ -110,8 +110,9 @@ class Starvation(ProgramTest):
         term = self.term
         self.find_leader()
         line = (
-            f"{name}: p99 {p99_s * 1e3:.1f} ms, {p99_s / self.baseline_s:.2f} of {self.baseline_s * 1e3:.1f} ms; longest recent stall "
-            f"{self.nodes.metric(self.leader, 'parley_loop_longest_stall_seconds') * 1e3:.1f} ms; elections: {self.term - term:.0f}"
+            f"{name}: p99 {p99_s * 1e3:.1f} ms, {p99_s / self.baseline_s:.2f} of {self.baseline_s * 1e3:.1f} ms; "
+            f"longest recent stall {self.nodes.metric(self.leader, 'parley_loop_longest_stall_seconds') * 1e3:.1f} ms; "
+            f"elections: {self.term - term:.0f}"
         )
         print(line, flush=True)
         if p99_s > ALLOWED_RATIO * self.baseline_s or self.term != term:
@@ -190,7 +191,8 @@ class Starvation(ProgramTest):
                 for (kind, message, caller), compressed in itertools.product(kinds, (False, True)):
                     request = make_request(method, codec, message, compressed, caller)
                     self.compare(
-                        f"{method.name}, {codec}, {'gzip' if compressed else 'plain'}, {kind} (HTTP {self.send_once(request)})",
+                        f"{method.name}, {codec}, {'gzip' if compressed else 'plain'}, {kind} "
+                        f"(HTTP {self.send_once(request)})",
                         self.beside_loop(request),
                         ordinary,
                     )

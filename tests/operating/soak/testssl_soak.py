@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Scans the web app's port with testssl.sh, with a certificate like a public CA's and with one from the cluster's CA."""
+"""Scans the web app's port with testssl.sh, with a certificate like a public CA's and with one from the
+cluster's CA.
+"""
 import json
 import ssl
 import subprocess

@@ -59,7 +59,8 @@ class TlsCostSoak(ProgramTest):
             plain, encrypted = ([pair[side][key] for pair in pairs] for side in range(2))
             ratios = [second / first for first, second in zip(plain, encrypted)]
             print(
-                f"{title}: {statistics.median(plain):,.0f} without TLS and {statistics.median(encrypted):,.0f} with it, "
+                f"{title}: {statistics.median(plain):,.0f} without TLS "
+                f"and {statistics.median(encrypted):,.0f} with it, "
                 f"ratio {statistics.median(ratios):.2f} (from {min(ratios):.2f} to {max(ratios):.2f})"
             )
 

@@ -246,7 +246,8 @@ class Uploader:
     def upload_small_s(self, clients: int) -> float:
         """Creates the small files, writes them, and sends them in messages of ten.
 
-        The time includes a final sync of the disk, which does the work that the nodes have left to their next checkpoint.
+        The time includes a final sync of the disk, which does the work that the nodes have left to their next
+        checkpoint.
         """
         os.sync()
         creates = [
@@ -293,7 +294,8 @@ class TransfersSoak(ProgramTest):
         temporary = " ".join(f"{kind}_temp_path .;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (self.folder / "nginx.conf").write_text(
             "daemon off; master_process off; pid nginx.pid; events {} "
-            f"http {{ access_log off; sendfile on; {temporary} server {{ listen 127.0.0.1:{port}; root {self.folder}; }} }}"
+            f"http {{ access_log off; sendfile on; {temporary} "
+            f"server {{ listen 127.0.0.1:{port}; root {self.folder}; }} }}"
         )
         program = shutil.which("nginx") or ROOT / "build/unpacked/usr/sbin/nginx"
         nginx = self.enterContext(subprocess.Popen([program, "-p", self.folder, "-c", "nginx.conf", "-e", "stderr"]))
@@ -405,7 +407,8 @@ class TransfersSoak(ProgramTest):
         for name, uploader in uploaders.items():
             for load, latencies in uploader.send_latencies_ms.items():
                 print(
-                    f"{name}: latency of {len(latencies)} sends during {load}, ms: median {statistics.median(latencies):.1f}, "
+                    f"{name}: latency of {len(latencies)} sends during {load}, ms: "
+                    f"median {statistics.median(latencies):.1f}, "
                     f"99th percentile {sorted(latencies)[len(latencies) * 99 // 100]:.1f}",
                     flush=True,
                 )

@@ -1,8 +1,8 @@
 """Measures many watches on one follower of three nodes. Each watch belongs to a different account.
 
-Each round opens the watches over HTTP/2, and measures the node's memory and the time until a message reaches all members
-of a room. It then kills the node, and measures the time until all watches have resumed at the other two. The run fails
-if a watch misses a message or receives one twice, or if there is an election.
+Each round opens the watches over HTTP/2, and measures the node's memory and the time until a message reaches all
+members of a room. It then kills the node, and measures the time until all watches have resumed at the other two. The
+run fails if a watch misses a message or receives one twice, or if there is an election.
 """
 import argparse
 import json
@@ -47,7 +47,10 @@ def ms_since(started_ns: int, ended_ns: int) -> float:
 
 
 def cpu_ms(pid: int) -> float:
-    """Returns the CPU time that a process has used. The expression builds the clock's id as clock_getcpuclockid() does."""
+    """Returns the CPU time that a process has used.
+
+    The expression builds the clock's id as clock_getcpuclockid() does.
+    """
     return time.clock_gettime_ns(~pid << 3 | 2) / 1e6
 
 
@@ -194,7 +197,8 @@ class Watchers(ProgramTest):
             if ARGUMENTS.json:
                 write_json(ARGUMENTS.json, rounds)
         print(
-            f"\n{ARGUMENTS.streams:,} watches on {ARGUMENTS.connections:,} connections, in rooms of {ARGUMENTS.room:,}: "
+            f"\n{ARGUMENTS.streams:,} watches on {ARGUMENTS.connections:,} connections, "
+            f"in rooms of {ARGUMENTS.room:,}: "
             "no message was missed or repeated, and there was no election. Medians, and then each round:"
         )
         for name in rounds[0]:

@@ -27,7 +27,10 @@ def create_rooms(cluster: Cluster, users: list[User], room_size: int) -> list[Me
 
 
 class WatchClients:
-    """Watches that start at `node`, and resume at the other nodes if it fails. The end of a `with` block closes them."""
+    """Watches that start at `node`, and resume at the other nodes if it fails.
+
+    The end of a `with` block closes them.
+    """
 
     def __init__(self, cluster: Cluster, node: int, connections: int, http1: bool = False) -> None:
         ports = [cluster.http[node]] + [port for other, port in cluster.http.items() if other != node]
@@ -61,7 +64,10 @@ class WatchClients:
         self.wait()
 
     def send(self, destination: str, node: int, token: str = "") -> None:
-        """Sends as the owner of `token`, or as one of the destination's members. Sends to one destination must not overlap."""
+        """Sends as the owner of `token`, or as one of the destination's members.
+
+        Sends to one destination must not overlap.
+        """
         self.sent[destination] += 1
         fields = {
             "roomId" if destination.isdigit() else "recipient": destination,
