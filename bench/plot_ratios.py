@@ -56,11 +56,13 @@ def draw(axes: Axes, title: str, comparisons: list[Comparison]) -> None:
         axes.plot(comparison.ratios, [row] * len(comparison.ratios), "o", color=COLOUR, alpha=0.4, markersize=5)
         axes.plot([median], [row], "|", color="black", markersize=14, markeredgewidth=2)
         axes.text(1.02, row, f"{median:.2f}", transform=axes.get_yaxis_transform(), verticalalignment="center")
-    axes.set_yticks(range(len(comparisons)), [f"{one.name}\nbaseline: {one.baseline}" for one in comparisons])
+    axes.set_yticks(
+        range(len(comparisons)), [f"{comparison.name}\nbaseline: {comparison.baseline}" for comparison in comparisons]
+    )
     axes.set_ylim(len(comparisons) - 0.5, -0.5)
 
     # The axis is logarithmic, so that half of the baseline and twice the baseline are equally far from 1.
-    exponents = [0.0, *(math.log2(ratio) for one in comparisons for ratio in one.ratios)]
+    exponents = [0.0, *(math.log2(ratio) for comparison in comparisons for ratio in comparison.ratios)]
     ticks = [2.0**exponent for exponent in range(math.floor(min(exponents)), math.ceil(max(exponents)) + 1)]
     axes.set_xscale("log", base=2)
     axes.set_xticks(ticks, [f"{tick:.3g}" for tick in ticks])
@@ -78,8 +80,12 @@ def main() -> None:
     panels = {
         title: rows
         for title, rows in {
-            "Rate relative to the baseline (higher is better)": [one for one in comparisons if one.is_rate],
-            "Cost relative to the baseline (lower is better)": [one for one in comparisons if not one.is_rate],
+            "Rate relative to the baseline (higher is better)": [
+                comparison for comparison in comparisons if comparison.is_rate
+            ],
+            "Cost relative to the baseline (lower is better)": [
+                comparison for comparison in comparisons if not comparison.is_rate
+            ],
         }.items()
         if rows
     }

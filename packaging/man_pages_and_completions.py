@@ -94,14 +94,16 @@ def completions(command: Command, commands: list[Command]) -> dict[str, str]:
     """Returns the words that may follow the command, with their descriptions. They include its parent commands'
     options.
     """
-    ancestors = [each for each in commands if f"{command.name} ".startswith(f"{each.name} ")]
-    return dict(command.commands) | {split_flag(typed)[0]: about for each in ancestors for typed, about in each.options}
+    ancestors = [candidate for candidate in commands if f"{command.name} ".startswith(f"{candidate.name} ")]
+    return dict(command.commands) | {
+        split_flag(typed)[0]: about for ancestor in ancestors for typed, about in ancestor.options
+    }
 
 
 def flags_with_values(commands: list[Command]) -> list[str]:
     """Returns the flags that take a value."""
     return sorted(
-        {flag for each in commands for flag, value in (split_flag(typed) for typed, _ in each.options) if value}
+        {flag for command in commands for flag, value in (split_flag(typed) for typed, _ in command.options) if value}
     )
 
 
@@ -114,14 +116,16 @@ def find_command(commands: list[Command], words: str) -> str:
   for word in {words}; do
     if [[ -n $value ]]; then [[ $word == '=' ]] || value=''; continue; fi
     case $word in {'|'.join(flags_with_values(commands))}) value=1 ;; esac
-    case "$at $word" in {'|'.join(shlex.quote(each.name) for each in commands)}) at="$at $word" ;; esac
+    case "$at $word" in {'|'.join(shlex.quote(command.name) for command in commands)}) at="$at $word" ;; esac
   done
 """
 
 
 def bash(commands: list[Command]) -> str:
     name = commands[0].name
-    cases = "".join(f"    '{each.name}') offers='{' '.join(completions(each, commands))}' ;;\n" for each in commands)
+    cases = "".join(
+        f"    '{command.name}') offers='{' '.join(completions(command, commands))}' ;;\n" for command in commands
+    )
     return f"""_{name}() {{
 {find_command(commands, '"${COMP_WORDS[@]:1:COMP_CWORD-1}"')}  [[ -z $value ]] || return 0
   local offers
@@ -136,9 +140,9 @@ complete -o default -F _{name} {name}
 
 def zsh(commands: list[Command]) -> str:
     cases = "".join(
-        f"    '{each.name}') "
-        f"offers=({shlex.join(f'{word}:{about}' for word, about in completions(each, commands).items())}) ;;\n"
-        for each in commands
+        f"    '{command.name}') "
+        f"offers=({shlex.join(f'{word}:{about}' for word, about in completions(command, commands).items())}) ;;\n"
+        for command in commands
     )
     return f"""#compdef {commands[0].name}
 {find_command(commands, '"${(@)words[2,CURRENT-1]}"')}  local -a offers
@@ -156,7 +160,7 @@ def fish(commands: list[Command]) -> str:
   set -l before ''
   for word in (commandline -opc)[2..]
     if not contains -- $before {' '.join(flags_with_values(commands))}
-      contains -- "$at $word" {shlex.join(each.name for each in commands)}; and set at "$at $word"
+      contains -- "$at $word" {shlex.join(command.name for command in commands)}; and set at "$at $word"
     end
     set before $word
   end

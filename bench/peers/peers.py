@@ -180,9 +180,9 @@ def pairs(everyone: list[Contestant]) -> list[tuple[str, str]]:
     """Returns the numerator and denominator of each ratio. Each later Parley build is compared with the first build,
     and every build with etcd and RabbitMQ, if they run.
     """
-    parleys = [one.name for one in everyone if one.product == "parley"]
-    peers = [one.name for one in everyone if one.product != "parley"]
-    return [(one, parleys[0]) for one in parleys[1:]] + [(one, peer) for peer in peers for one in parleys]
+    parleys = [contestant.name for contestant in everyone if contestant.product == "parley"]
+    peers = [contestant.name for contestant in everyone if contestant.product != "parley"]
+    return [(parley, parleys[0]) for parley in parleys[1:]] + [(parley, peer) for peer in peers for parley in parleys]
 
 
 def ratios(one: list[Figures], other: list[Figures]) -> dict[str, list[float]]:
@@ -207,7 +207,9 @@ def report_load(load: Load, rounds: Rounds, writes: Rounds, compared: list[tuple
     for name, of_name in medians.items():
         print(f"  {name:32}" + "".join(f"{of_name[key]:20,.{digits}f}" for key, digits in DIGITS.items()))
     quotients = {
-        f"{one} / {other}": ratios(rounds[one], rounds[other]) for one, other in compared if {one, other} <= set(rounds)
+        f"{name} / {other}": ratios(rounds[name], rounds[other])
+        for name, other in compared
+        if {name, other} <= set(rounds)
     }
     quotients |= {f"{name} reads / writes": ratios(own, writes[name]) for name, own in rounds.items() if writes}
     for name, of_pair in quotients.items():
@@ -225,13 +227,13 @@ def comparisons(
         {
             "name": f"{label}: {load.title} ({load.grpc_client} client)",
             "unit": unit,
-            "values": [figures[column] for figures in found[key][one]],
+            "values": [figures[column] for figures in found[key][name]],
             "baseline": other,
             "baseline_values": [figures[column] for figures in found[key][other]],
         }
         for key, load in chosen.items()
-        for one, other in compared
-        if {one, other} <= set(found[key])
+        for name, other in compared
+        if {name, other} <= set(found[key])
         for column, label, unit in (("operations_per_s", "Throughput", "operations/s"), ("cpu_us", "CPU", "µs"))
     ]
 
@@ -279,11 +281,11 @@ def run(arguments: argparse.Namespace, folder: Path) -> dict[str, object]:
     }
     with ExitStack() as running:
         generators = []
-        for number, one in enumerate(everyone):
-            print(f"{one.name}: {one.program}", flush=True)
+        for number, contestant in enumerate(everyone):
+            print(f"{contestant.name}: {contestant.program}", flush=True)
             (data := folder / f"cluster-{number}").mkdir()
-            cluster = running.enter_context(one.start(data, arguments.nodes))
-            generators.append(running.enter_context(LoadGenerator(program, one, cluster, arguments)))
+            cluster = running.enter_context(contestant.start(data, arguments.nodes))
+            generators.append(running.enter_context(LoadGenerator(program, contestant, cluster, arguments)))
         for generator in generators:
             generator.cluster.wait_until_idle()
         found = measure(generators, chosen, arguments)
@@ -295,7 +297,7 @@ def run(arguments: argparse.Namespace, folder: Path) -> dict[str, object]:
     return {
         "nodes": arguments.nodes,
         "seconds": arguments.seconds,
-        "contestants": {one.name: one.program for one in everyone},
+        "contestants": {contestant.name: contestant.program for contestant in everyone},
         "loads": reports[arguments.grpc_clients[0]],
         "loads_by_grpc_client": reports,
         "comparisons": comparisons(chosen, found, pairs(everyone)),

@@ -79,8 +79,8 @@ def costs(loads: Loads, left: int) -> list[str]:
         total, x, y = load["medians"]["parley"]["cpu_us"], float(left), TOP + 20 + 55 * row
         shares = [
             statistics.mean(
-                sum(one.get(f"cpu_us/{thread}", 0) for thread in threads) / one["cpu_us"]
-                for one in load["rounds"]["parley"]
+                sum(figures.get(f"cpu_us/{thread}", 0) for thread in threads) / figures["cpu_us"]
+                for figures in load["rounds"]["parley"]
             )
             for _, _, threads in PARTS[:-1]
         ]

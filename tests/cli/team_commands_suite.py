@@ -158,7 +158,7 @@ class TeamCommands(unittest.TestCase):
         export = self.folder / "export"
         bob.run("export", export)
         messages = map(json.loads, (export / "messages.jsonl").read_text().splitlines())
-        self.assertEqual([each["details"]["threadId"] for each in messages], ["0", first, first])
+        self.assertEqual([message["details"]["threadId"] for message in messages], ["0", first, first])
         self.assertRegex((export / "messages.html").read_text(), f'(?s)<article id="m{first}">.*<a href="#m{first}">')
 
     def test_a_thread_is_shown_without_a_first_message_that_the_room_hides(self):

@@ -24,8 +24,8 @@ def keys_in(value):
 
 def without_times(value):
     if isinstance(value, dict):
-        return {key: without_times(each) for key, each in value.items() if not key.endswith("At")}
-    return [without_times(each) for each in value] if isinstance(value, list) else value
+        return {key: without_times(element) for key, element in value.items() if not key.endswith("At")}
+    return [without_times(element) for element in value] if isinstance(value, list) else value
 
 
 class ExportTest(ProgramTest):
@@ -335,11 +335,11 @@ class Sources(ExportTest):
             shown = json.load(packed.extractfile("expected.json"))["1"]["views"]["ada"]["with bob"]
         self.assertEqual(
             [
-                (each["id"], each["text"])
-                for each in self.records("messages", "0.1.4")
-                if each["conversationId"] == shown[0]["conversationId"]
+                (record["id"], record["text"])
+                for record in self.records("messages", "0.1.4")
+                if record["conversationId"] == shown[0]["conversationId"]
             ],
-            [(each["id"], each["body"]) for each in shown],
+            [(message["id"], message["body"]) for message in shown],
         )
 
 

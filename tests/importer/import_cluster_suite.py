@@ -35,14 +35,14 @@ def conversations_without_ids(folder):
         conversation["messages"] = messages_in[conversation["id"]]
         for member in conversation["members"]:
             member["visibleAfter"] = sum(
-                int(each["id"]) <= int(member.get("visibleAfter", 0)) for each in conversation["messages"]
+                int(message["id"]) <= int(member.get("visibleAfter", 0)) for message in conversation["messages"]
             )
 
     def convert(value, key=""):
         if isinstance(value, dict):
-            return {name: convert(each, name) for name, each in value.items() if name != "id"}
+            return {name: convert(element, name) for name, element in value.items() if name != "id"}
         if isinstance(value, list):
-            converted = [convert(each, key) for each in value]
+            converted = [convert(element, key) for element in value]
             return sorted(converted, key=str) if key in ("", "members", "personIds", "createdFor") else converted
         if key == "path":
             return hash((folder / value).read_bytes())

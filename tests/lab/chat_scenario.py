@@ -21,7 +21,7 @@ class ChatScenario(LabTest):
 
     def listing(self, user: str) -> list[tuple[str, str, str, bool]]:
         messages = self.done(self.cluster_under_test.ask("messages", user=user))["messages"]
-        return [(each["sender"], each["recipient"], each["text"], each["is_read"]) for each in messages]
+        return [(message["sender"], message["recipient"], message["text"], message["is_read"]) for message in messages]
 
     def accounts(self, *glob: str) -> list[str]:
         return list(self.done(self.cluster_under_test.ask("accounts", *glob))["accounts"])

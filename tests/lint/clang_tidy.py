@@ -71,7 +71,7 @@ def check_batch(build: Path, cache: ClangTidyCache, files: list[Path], flags: tu
 def batches(build: Path, files: list[Path]) -> list[tuple[list[Path], tuple[str, ...]]]:
     """Groups the files by target and compiler flags. Returns each batch with its flags."""
     commands = {
-        Path(each["file"]): each["command"] for each in json.loads((build / "compile_commands.json").read_text())
+        Path(entry["file"]): entry["command"] for entry in json.loads((build / "compile_commands.json").read_text())
     }
     groups = defaultdict(list)
     for file in files:

@@ -33,7 +33,7 @@ class ClusterBehindDns(Cluster):
         return f"127.0.0.{10 + node}"
 
     def launch(self, node: int) -> None:
-        members = ",".join(f"{each}=127.0.0.1:{self.peer[each]}" for each in self.ids)
+        members = ",".join(f"{node_id}=127.0.0.1:{self.peer[node_id]}" for node_id in self.ids)
         with self.log_file(node).open("ab") as log:
             self.running[node] = subprocess.Popen(
                 [

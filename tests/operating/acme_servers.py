@@ -62,7 +62,7 @@ class Dns(ServerThread):
                 question = query[12 : query.index(0, 12) + 5]
                 found = addresses() if question[-4:-2] == b"\0\1" else []
                 # Each record refers to the question's name, and has the type A, the class IN and a TTL of zero.
-                records = b"".join(b"\xc0\x0c\0\1\0\1\0\0\0\0\0\4" + socket.inet_aton(each) for each in found)
+                records = b"".join(b"\xc0\x0c\0\1\0\1\0\0\0\0\0\4" + socket.inet_aton(address) for address in found)
                 header = query[:2] + b"\x81\x80\0\1" + len(found).to_bytes(2) + bytes(4)
                 connection.sendto(header + question + records, self.client_address)
 

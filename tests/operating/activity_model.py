@@ -80,16 +80,16 @@ class ActivityModel:
         if thread:
             if not self.replies[thread]:
                 self.follow_unless_unfollowed(self.messages[thread].sender, thread, self.last_reply(thread))
-            for each in mentioned:
-                self.follow_unless_unfollowed(each, thread, self.last_reply(thread))
+            for mentioned_user in mentioned:
+                self.follow_unless_unfollowed(mentioned_user, thread, self.last_reply(thread))
             self.replies[thread].append(message)
             # Replying makes the author a follower of the thread. Unlike FollowThread, it creates no activity item for
             # the author.
             if self.thread_read_positions[user].get(thread) is None:
                 self.thread_read_positions[user][thread] = position
-            for each in self.members[room]:
-                if each != user and self.thread_read_positions[each].get(thread) is not None:
-                    self.thread_items[each][thread] = True
+            for member in self.members[room]:
+                if member != user and self.thread_read_positions[member].get(thread) is not None:
+                    self.thread_items[member][thread] = True
         self.messages[position] = message
         self.by_room[room].append(message)
 
@@ -97,11 +97,11 @@ class ActivityModel:
         message = self.messages[message_id]
         before = dataclasses.replace(message)
         message.mentioned, message.mentions_all = mentioned, False
-        for each in self.members[message.room]:
-            if message.kind_for(each) is None or (each in mentioned and each not in before.mentioned):
-                self.read_items[each].discard(message_id)
-        for each in mentioned - before.mentioned if message.thread else ():
-            self.follow_unless_unfollowed(each, message.thread, self.last_reply(message.thread))
+        for member in self.members[message.room]:
+            if message.kind_for(member) is None or (member in mentioned and member not in before.mentioned):
+                self.read_items[member].discard(message_id)
+        for mentioned_user in mentioned - before.mentioned if message.thread else ():
+            self.follow_unless_unfollowed(mentioned_user, message.thread, self.last_reply(message.thread))
 
     def retract(self, _position: int, _user: int, message_id: int) -> None:
         self.messages[message_id].is_retracted = True
@@ -151,16 +151,16 @@ class ActivityModel:
 
     def unread_replies(self, user: int, thread: int) -> int:
         return sum(
-            each.sender != user and each.id > (self.thread_read_positions[user][thread] or 0)
-            for each in self.replies[thread]
+            reply.sender != user and reply.id > (self.thread_read_positions[user][thread] or 0)
+            for reply in self.replies[thread]
         )
 
     def items(self, user: int, room: str) -> list[Item]:
         """Returns the user's activity items in one room."""
         items = [
-            Item(each.id, kind, each.id not in self.read_items[user])
-            for each in self.by_room[room]
-            if (kind := each.kind_for(user))
+            Item(message.id, kind, message.id not in self.read_items[user])
+            for message in self.by_room[room]
+            if (kind := message.kind_for(user))
         ]
         items += [
             Item(thread, "THREAD", is_unread, min(self.unread_replies(user, thread), MAX_UNREAD_REPLIES))
@@ -172,12 +172,13 @@ class ActivityModel:
     def room_counts(self, user: int, room: str, hide_thread_replies: bool) -> tuple[int, int, int]:
         """Returns the unread count, the mention count and the activity count of the user's room."""
         unread = [
-            each
-            for each in self.by_room[room]
-            if each.id > self.room_read_positions[user, room] and not (hide_thread_replies and each.is_thread_only)
+            message
+            for message in self.by_room[room]
+            if message.id > self.room_read_positions[user, room]
+            and not (hide_thread_replies and message.is_thread_only)
         ]
         return (
-            sum(each.sender != user for each in unread[-UNREAD_WINDOW:]),
-            min(UNREAD_WINDOW, sum(each.kind_for(user) is not None for each in unread)),
-            sum(each.is_unread for each in self.items(user, room)),
+            sum(message.sender != user for message in unread[-UNREAD_WINDOW:]),
+            min(UNREAD_WINDOW, sum(message.kind_for(user) is not None for message in unread)),
+            sum(item.is_unread for item in self.items(user, room)),
         )

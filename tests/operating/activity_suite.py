@@ -54,7 +54,7 @@ class Activity(ProgramTest):
         wait_until(lambda: rooms_of(cat) == ["general", "plans"], "the invited account has joined both rooms")
 
         joins = read("MessageService/ListMessages", admin, conversationId=general, includeJoins=True)["joins"]
-        self.assertEqual([each["count"] for each in joins], [1, 1])
+        self.assertEqual([join["count"] for join in joins], [1, 1])
         registration = read("AccountService/GetRegistration")
         self.assertEqual((registration["noAccounts"], registration["chatName"]), (False, "Acme"))
 

@@ -31,12 +31,12 @@ def listed_summary(thread: dict[str, Any]) -> ThreadSummary:
     return (
         thread.get("replyCount", 0),
         int(thread.get("lastReplyId", 0)),
-        [int(each) for each in thread.get("participantIds", [])],
+        [int(account_id) for account_id in thread.get("participantIds", [])],
     )
 
 
 def expected_summary(replies: list[Message]) -> ThreadSummary:
-    senders = list(dict.fromkeys(int(each.sender) for each in replies))
+    senders = list(dict.fromkeys(int(reply.sender) for reply in replies))
     return len(replies), replies[-1].id if replies else 0, senders[:MAX_PARTICIPANTS]
 
 
@@ -61,8 +61,10 @@ class ActivityWorkload(RoomWorkload):
         """Returns a text, and the ids of the other members that it mentions. The text also has a name inside a code
         span, and may name `user` or a non-member. None of these counts as a mention."""
         named = self.random.sample(self.members[room], self.random.randrange(3)) + [self.random.choice(self.users)]
-        text = "/".join(f"@{each.name}" for each in named) + f", see `@{self.random.choice(self.members[room]).name}`"
-        return text, frozenset(each.id for each in named if each is not user and room in each.read_positions)
+        text = (
+            "/".join(f"@{member.name}" for member in named) + f", see `@{self.random.choice(self.members[room]).name}`"
+        )
+        return text, frozenset(member.id for member in named if member is not user and room in member.read_positions)
 
     async def send(self, user: User, room: str) -> None:
         body, mentioned = self.random_text(user, room)
@@ -170,26 +172,26 @@ class ActivityWorkload(RoomWorkload):
         """Compares one user's activity items with the model's, and returns their number."""
         listed = sorted(
             Item(
-                int(each["message"]["id"]),
-                each["kind"].removeprefix("ACTIVITY_KIND_"),
-                each["unread"],
-                each["unreadReplies"],
+                int(item["message"]["id"]),
+                item["kind"].removeprefix("ACTIVITY_KIND_"),
+                item["unread"],
+                item["unreadReplies"],
             )
-            for each in self.cluster.pages("ActivityService/ListActivity", "items", user.token, user.node)
+            for item in self.cluster.pages("ActivityService/ListActivity", "items", user.token, user.node)
         )
-        expected = sorted(each for room in user.read_positions for each in model.items(user.id, room))
+        expected = sorted(item for room in user.read_positions for item in model.items(user.id, room))
         assert (
             listed == expected
         ), f"{user.name} has other items: extra {set(listed) - set(expected)}, missing {set(expected) - set(listed)}"
         total = self.cluster.call("ActivityService/ListActivity", user.token, user.node, pageSize=1)["unreadCount"]
-        assert total == sum(each.is_unread for each in expected), f"{user.name} has another total: {total}"
+        assert total == sum(item.is_unread for item in expected), f"{user.name} has another total: {total}"
         return len(listed)
 
     def check(self) -> str:
         """Compares every user's counts and activity items, and every thread's summary, with the model. Returns a line
         that describes the run.
         """
-        model = ActivityModel({room: [each.id for each in members] for room, members in self.members.items()})
+        model = ActivityModel({room: [member.id for member in members] for room, members in self.members.items()})
         for position, in_model, arguments in sorted(self.journal, key=lambda write: write[0]):
             in_model(model, position, *arguments)
         items = sum(self.check_items(model, user) for user in self.users)
@@ -197,8 +199,8 @@ class ActivityWorkload(RoomWorkload):
             self.check_room_counts(model, user, hide)
         for room, members in self.members.items():
             listed = [
-                (int(each["id"]), listed_summary(each["details"].get("thread", {})))
-                for each in self.cluster.pages(
+                (int(message["id"]), listed_summary(message["details"].get("thread", {})))
+                for message in self.cluster.pages(
                     "MessageService/ListMessages",
                     "messages",
                     members[0].token,
@@ -208,7 +210,7 @@ class ActivityWorkload(RoomWorkload):
                 )
             ]
             assert listed == [
-                (each.id, expected_summary(model.replies[each.id])) for each in model.by_room[room]
+                (message.id, expected_summary(model.replies[message.id])) for message in model.by_room[room]
             ], f"room {room} has other messages or threads"
         return (
             f"{len(self.journal):,} writes, {sum(map(bool, model.replies.values())):,} threads, "

@@ -64,7 +64,9 @@ def measured_load(cluster: Cluster, token: str, senders: int, interval_s: float)
 
         def wait_for_more_messages() -> None:
             goal = len(load.acknowledged) + 5 * senders
-            wait_until(lambda: len(load.acknowledged) >= goal or any(each.done() for each in running), "more messages")
+            wait_until(
+                lambda: len(load.acknowledged) >= goal or any(future.done() for future in running), "more messages"
+            )
 
         try:
             wait_for_more_messages()
@@ -72,8 +74,8 @@ def measured_load(cluster: Cluster, token: str, senders: int, interval_s: float)
             wait_for_more_messages()
         finally:
             stop.set()
-        for each in running:
-            each.result()
+        for future in running:
+            future.result()
 
 
 class RotationTest(ProgramTest):

@@ -104,8 +104,8 @@ class Certificates(ProgramTest):
                 json.loads, self.parley("--json", "cluster", "doctor", "--data", "n1", code=None).splitlines()
             )
             return any(
-                (each["subject"], each["health"]) == ("certificates", health) and message in each["what"]
-                for each in findings
+                (finding["subject"], finding["health"]) == ("certificates", health) and message in finding["what"]
+                for finding in findings
             )
 
         wait_until(is_reported, f"doctor reports {health}: {message}", 30)

@@ -126,8 +126,8 @@ def inbox(cluster: Cluster, token: str, node: int = 1) -> list[str]:
     return list(
         retry_while_unavailable(
             lambda: [
-                each["body"]
-                for each in cluster.pages("MessageService/ListMessages", "messages", token, node, pageSize=500)
+                message["body"]
+                for message in cluster.pages("MessageService/ListMessages", "messages", token, node, pageSize=500)
             ]
         )
     )
@@ -252,7 +252,7 @@ class ProgramTest(unittest.TestCase):
             f"{name}.key",
             "-subj",
             f"/CN={subject}",
-            *(word for each in (f"subjectAltName={hosts}", *extensions) for word in ("-addext", each)),
+            *(word for extension in (f"subjectAltName={hosts}", *extensions) for word in ("-addext", extension)),
         )
         self.command(
             "openssl",

@@ -30,7 +30,7 @@ class Health(ProgramTest):
 
     def doctor_on_backups(self) -> list[tuple[str, str]]:
         lines = map(json.loads, self.parley("--json", "cluster", "doctor", "--data", "n1", code=None).splitlines())
-        return [(each["health"], each["what"]) for each in lines if each["subject"] == "backups"]
+        return [(finding["health"], finding["what"]) for finding in lines if finding["subject"] == "backups"]
 
     def test_may_restart_and_get_health_follow_the_other_nodes(self) -> None:
         cluster = self.cluster(3)
@@ -133,7 +133,7 @@ class Health(ProgramTest):
             cluster.start_node(node)
             wait_until(lambda: self.responding(cluster, admin) == [1, 2, 3], "old and new nodes report")
             self.may_restart(1, "--wait")
-            versions = {each["version"] for each in self.health(cluster, admin)["nodes"]}
+            versions = {node["version"] for node in self.health(cluster, admin)["nodes"]}
             self.assertEqual(len(versions), 1 if node == 3 else 2)
 
 

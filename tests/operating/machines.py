@@ -127,7 +127,7 @@ class Machine(Namespace):
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
                 stderr=self.enter_context((folder / "log").open("w")),
-                preexec_fn=lambda: [(each / "cgroup.procs").write_text("0") for each in group],
+                preexec_fn=lambda: [(cgroup / "cgroup.procs").write_text("0") for cgroup in group],
             )
         )
 

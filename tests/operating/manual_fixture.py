@@ -82,7 +82,7 @@ class ManualTest(ProgramTest):
         """Makes chat.example.org resolve to these addresses on the machine."""
         (machine.root / "etc/hosts").write_text(
             f"127.0.0.1 localhost\n192.0.2.{ACME} {LETS_ENCRYPT}\n"
-            + "".join(f"{each} chat.example.org\n" for each in addresses)
+            + "".join(f"{address} chat.example.org\n" for address in addresses)
         )
 
     def start_acme_server(self) -> None:

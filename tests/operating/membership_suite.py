@@ -97,7 +97,7 @@ class Membership(ProgramTest):
         if len(machines.ids) > 2:
             wait_until(
                 lambda: all(
-                    [each["suffrage"] for each in self.status(machines, node)["nodes"]]
+                    [member["suffrage"] for member in self.status(machines, node)["nodes"]]
                     == ["SUFFRAGE_VOTER"] * len(machines.ids)
                     for node in machines.ids
                 ),
@@ -383,7 +383,9 @@ class Membership(ProgramTest):
 
         def seconds_since_contact() -> float:
             return (
-                next(each for each in self.status(machines, 1)["nodes"] if each["id"] == 2).get("lastContactMs", 1e9)
+                next(member for member in self.status(machines, 1)["nodes"] if member["id"] == 2).get(
+                    "lastContactMs", 1e9
+                )
                 / 1_000
             )
 

@@ -61,8 +61,8 @@ class Monitoring(ProgramTest):
         wait_until(
             lambda: alerts
             == {
-                each["metric"]["alertname"].removeprefix("Parley")
-                for each in self.query('ALERTS{alertname!~".*(Disk|Elects|Stalls).*"}')
+                alert["metric"]["alertname"].removeprefix("Parley")
+                for alert in self.query('ALERTS{alertname!~".*(Disk|Elects|Stalls).*"}')
             },
             f"alerts: {alerts}",
         )
@@ -70,9 +70,9 @@ class Monitoring(ProgramTest):
         def current_findings() -> set[tuple[str, str]]:
             lines = map(json.loads, self.parley("--json", "cluster", "doctor", "--data", "n1", code=None).splitlines())
             return {
-                (each["subject"], each["health"])
-                for each in lines
-                if each["health"] != "ok" and each["subject"] != "disk"
+                (finding["subject"], finding["health"])
+                for finding in lines
+                if finding["health"] != "ok" and finding["subject"] != "disk"
             }
 
         wait_until(lambda: current_findings() == findings, f"the doctor finds: {findings}")

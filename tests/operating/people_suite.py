@@ -63,8 +63,8 @@ class Accounts(CliTest):
         self.assertEqual(self.run_as("ann", "admin", "links"), "")
         self.assertEqual(
             [
-                (each["actor"], each["action"], each["subject"], each["address"])
-                for each in self.json_rows("ann", "admin", "audit", "--admins", "--limit", 4)[2:]
+                (entry["actor"], entry["action"], entry["subject"], entry["address"])
+                for entry in self.json_rows("ann", "admin", "audit", "--admins", "--limit", 4)[2:]
             ],
             [("ann", "ACTION_DISABLED", "bob", "127.0.0.1"), ("", "ACTION_CREATED_RESET_LINK", "ann", "")],
         )
@@ -93,7 +93,7 @@ class Accounts(CliTest):
         )
         sessions = self.json_rows("ann", "sessions")
         self.assertEqual(
-            [(each["address"], each["device"], each["current"]) for each in sessions],
+            [(session["address"], session["device"], session["current"]) for session in sessions],
             [
                 ("2001:db8::7", "Firefox on Android", False),
                 ("127.0.1.16", "curl", False),

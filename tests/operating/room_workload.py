@@ -52,11 +52,12 @@ def start_with_users(cluster: Cluster, count: int) -> list[User]:
     for node in cluster.ids:
         with contextlib.closing(sqlite3.connect(cluster.folder / f"n{node}/state.db")) as db, db:
             db.executemany(
-                "INSERT INTO account VALUES (?, ?, 1, 0, 1, 'x')", ((each, f"p{each - FIRST_ID}") for each in secrets)
+                "INSERT INTO account VALUES (?, ?, 1, 0, 1, 'x')",
+                ((account_id, f"p{account_id - FIRST_ID}") for account_id in secrets),
             )
             db.executemany(
                 "INSERT INTO session VALUES (?, ?, ?, 0, 2592000000)",
-                ((each, hashlib.sha256(secret).digest(), each) for each, secret in secrets.items()),
+                ((account_id, hashlib.sha256(secret).digest(), account_id) for account_id, secret in secrets.items()),
             )
             db.execute("UPDATE state SET hash_version = 0, hash_position = 0")
             key = hashlib.blake2b(
@@ -72,8 +73,8 @@ def start_with_users(cluster: Cluster, count: int) -> list[User]:
         )
 
     return [
-        User(each, f"p{each - FIRST_ID}", token(secret), 1 + each % len(cluster.ids))
-        for each, secret in secrets.items()
+        User(account_id, f"p{account_id - FIRST_ID}", token(secret), 1 + account_id % len(cluster.ids))
+        for account_id, secret in secrets.items()
     ]
 
 
@@ -86,17 +87,17 @@ def create_room(cluster: Cluster, name: str, members: list[User]) -> str:
             members[0].token,
             roomId=room,
             change="MEMBER_CHANGE_ADD",
-            accountIds=[each.id for each in members[first : first + 200]],
+            accountIds=[member.id for member in members[first : first + 200]],
         )
-    for each in members:
-        each.read_positions[room] = 0
+    for member in members:
+        member.read_positions[room] = 0
     return room
 
 
 def send_all(cluster: Cluster, user: User, messages: list[Any]) -> None:
     assert all(
-        int(each["position"])
-        for each in cluster.call("MessageService/SendMessages", user.token, messages=messages)["results"]
+        int(result["position"])
+        for result in cluster.call("MessageService/SendMessages", user.token, messages=messages)["results"]
     )
 
 
@@ -178,9 +179,9 @@ class RoomWorkload:
         body = f"@{mentioned.name} {self.random.random()}"
         action = self.random.choice(("send", "send", "edit", "react", "read"))
         recent = [
-            each
-            for each, sender in self.messages[room][-20:]
-            if action != "edit" or (sender is user and self.bodies[each][0] == "@")
+            message_id
+            for message_id, sender in self.messages[room][-20:]
+            if action != "edit" or (sender is user and self.bodies[message_id][0] == "@")
         ]
         if action == "send" or not recent:
             message = await self.write(user, "MessageService/SendMessage", roomId=room, body=body)
@@ -221,13 +222,13 @@ class RoomWorkload:
                 await asyncio.sleep(self.random.uniform(0, 2 * pause_s))
                 await self.do_random_action(user)
 
-        watches = [asyncio.create_task(self.watch(each)) for each in self.users]
+        watches = [asyncio.create_task(self.watch(user)) for user in self.users]
         killer = asyncio.create_task(asyncio.to_thread(self.kill_leaders, seconds, kill_every_s))
         await asyncio.gather(killer, *map(keep_acting, self.users))
         last = await self.write(self.users[0], "AccountService/SetProfile", about="the end")
         await asyncio.to_thread(
             wait_until,
-            lambda: all(each.position >= last for each in self.users),
+            lambda: all(user.position >= last for user in self.users),
             "every watch has received the last event",
         )
         for watch in watches:
@@ -237,8 +238,12 @@ class RoomWorkload:
         """Checks every room's messages, and every user's events and unread counts. Returns a summary."""
         for room, members in self.members.items():
             listed = [
-                (int(each["id"]), each["body"], sum(one["count"] for one in each["details"]["reactions"]))
-                for each in self.cluster.pages(
+                (
+                    int(message["id"]),
+                    message["body"],
+                    sum(reaction["count"] for reaction in message["details"]["reactions"]),
+                )
+                for message in self.cluster.pages(
                     "MessageService/ListMessages",
                     "messages",
                     members[0].token,
@@ -249,19 +254,20 @@ class RoomWorkload:
             ]
             self.messages[room].sort()
             assert listed == [
-                (each, self.bodies[each], len(self.reactions[each])) for each, _ in self.messages[room]
+                (message_id, self.bodies[message_id], len(self.reactions[message_id]))
+                for message_id, _ in self.messages[room]
             ], f"room {room}"
         for user in self.users:
             assert self.received_events[user] == sorted(
-                each for room in user.read_positions for each in self.expected_events[room]
+                event for room in user.read_positions for event in self.expected_events[room]
             ), f"{user.name} received other events"
             rooms = list(self.cluster.pages("RoomService/ListRooms", "rooms", user.token, user.node, joinedOnly=True))
             assert [room["id"] for room in rooms] == list(user.read_positions)
             for room in rooms:
                 new = [
-                    (sender is not user, f"@{user.name} " in self.bodies[each])
-                    for each, sender in self.messages[room["id"]]
-                    if each > user.read_positions[room["id"]]
+                    (sender is not user, f"@{user.name} " in self.bodies[message_id])
+                    for message_id, sender in self.messages[room["id"]]
+                    if message_id > user.read_positions[room["id"]]
                 ]
                 counts = (sum(other for other, _ in new[-1_000:]), sum(map(all, new)))
                 assert (room["seat"]["unreadCount"], room["seat"]["mentionCount"]) == counts, (user.name, room, counts)

@@ -60,9 +60,11 @@ class Rooms(CliTest):
             self.run_as("ann", "show", first),
             r"#Große Runde .edited. .pinned. .👍 1.: lunch at two\n.*at one\n👍 ann\nread by 1: bob",
         )
-        self.assertEqual([each["id"] for each in self.json_rows("bob", "history", "#große runde", "--pinned")], [first])
         self.assertEqual(
-            [each["message"]["id"] for each in self.json_rows("bob", "search", "lunch at", "in:große runde")], [first]
+            [message["id"] for message in self.json_rows("bob", "history", "#große runde", "--pinned")], [first]
+        )
+        self.assertEqual(
+            [hit["message"]["id"] for hit in self.json_rows("bob", "search", "lunch at", "in:große runde")], [first]
         )
         self.assertRegex(
             self.run_as("bob", "room", "members", "große runde"), "^owner +ann +Anna Schmidt\nmember +bob\n$"
@@ -155,7 +157,7 @@ class Rooms(CliTest):
         token = self.json_rows("ann", "login", "ann")[0]["token"]
         wait_until(
             lambda: all(
-                [each["online"] for each in self.nodes.call("AccountService/FindPeople", token, node)["profiles"]]
+                [profile["online"] for profile in self.nodes.call("AccountService/FindPeople", token, node)["profiles"]]
                 == [False, True]
                 for node in self.nodes.ids
             ),

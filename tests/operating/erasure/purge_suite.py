@@ -116,7 +116,11 @@ class Purging(ProgramTest):
                 timeout=TIMEOUT_S,
             )
             findings = map(json.loads, done.stdout.splitlines() if done.returncode == 0 else [])
-            return [(each["what"][:6], each["what"].split(": ")[1]) for each in findings if each["subject"] == "copies"]
+            return [
+                (finding["what"][:6], finding["what"].split(": ")[1])
+                for finding in findings
+                if finding["subject"] == "copies"
+            ]
 
         # Retry, because the doctor leaves out the findings of a node that responds too slowly.
         expected = [("node 2", "state-2.db.of-lost-log-0, state.db.given-up"), ("node 3", "set-aside-20261226-073000")]

@@ -97,7 +97,7 @@ class Containers(ProgramTest):
         self.compose(COMPOSE_UP)
         for node in NODES:
             self.assertEqual(
-                [each["body"] for each in self.call(node, "MessageService/ListMessages", token)["messages"]],
+                [message["body"] for message in self.call(node, "MessageService/ListMessages", token)["messages"]],
                 [*(f"at {number}" for number in NODES), "without two"],
             )
         doctor = ("podman", "exec", f"{PROJECT}_node1_1", "parley", "cluster", "doctor", "--data", "/var/lib/parley")

@@ -34,7 +34,10 @@ class FailedLogins(ProgramTest):
         started = time.monotonic()
         waits: dict[str, list[float]] = {"a known address": [], "new addresses": []}
         with ThreadPoolExecutor(3 * ADDRESSES) as pool:
-            guessers = [pool.submit(guess, *each) for each in itertools.product(range(ADDRESSES), cluster.ids)]
+            guessers = [
+                pool.submit(guess, *address_and_node)
+                for address_and_node in itertools.product(range(ADDRESSES), cluster.ids)
+            ]
             for attempt in itertools.takewhile(lambda _: wait(guessers, 1).not_done, itertools.count()):
                 for source, address in (
                     ("a known address", "127.0.0.1"),
@@ -44,7 +47,7 @@ class FailedLogins(ProgramTest):
                     with contextlib.closing(LoginClient(cluster, 1 + attempt % 3, address)) as owner:
                         self.assertIn("token", owner.log_in("ann", PASSWORD))
                     waits[source].append(time.monotonic() - sent_at)
-        evaluated = sum(each.result() for each in guessers)
+        evaluated = sum(guesser.result() for guesser in guessers)
         print(
             f"\n{ADDRESSES * ATTEMPTS_PER_ADDRESS:,} guesses in {time.monotonic() - started:.0f} s, "
             f"{evaluated} answered (budget {budget})"

@@ -164,12 +164,12 @@ class FilesSoak(CliTest):
                 cluster.stop_node(node)
                 starts_s[name].append(duration_s(lambda: cluster.start_node(node)))
         self.verify()
-        connections = {name: self.connect_to_leader(*each) for name, each in clusters.items()}
+        connections = {name: self.connect_to_leader(*cluster_and_token) for name, cluster_and_token in clusters.items()}
         times_s = [{name: connection.timed_send() for name, connection in connections.items()} for _ in range(5_000)]
         for name, (cluster, _) in clusters.items():
             print(
                 f"{name}: ready in {statistics.median(starts_s[name]):.2f} s, "
-                f"{max(memory_mib(each.pid, 'VmRSS') for each in cluster.running.values())} MiB, "
+                f"{max(memory_mib(process.pid, 'VmRSS') for process in cluster.running.values())} MiB, "
                 f"sends {describe_latency([pair[name] for pair in times_s])}",
                 flush=True,
             )

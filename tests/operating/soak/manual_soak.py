@@ -65,7 +65,7 @@ class OneServer(ManualTest):
         findings = re.findall(r"^(warning|wrong) +(\w+)", self.step("on the server, to check it", server), re.MULTILINE)
         # Ignore findings about the disk, because its speed and free space depend on the machine that runs the test.
         self.assertEqual(
-            [each for each in findings if each[1] != "disk"], [("warning", "majority"), ("warning", "backups")]
+            [finding for finding in findings if finding[1] != "disk"], [("warning", "majority"), ("warning", "backups")]
         )
 
 

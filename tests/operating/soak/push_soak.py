@@ -287,9 +287,12 @@ class Push(PushTest):
         costs_us = {}
         baseline = next(iter(clusters))
         for index, name in enumerate(clusters):
-            cpu, sends = map(sum, zip(*(each[index] for each in rounds)))
+            cpu, sends = map(sum, zip(*(measurements[index] for measurements in rounds)))
             costs_us[name] = 1e6 * cpu / sends
-            ratios = [(each[index][0] / each[index][1]) / (each[0][0] / each[0][1]) for each in rounds]
+            ratios = [
+                (measurements[index][0] / measurements[index][1]) / (measurements[0][0] / measurements[0][1])
+                for measurements in rounds
+            ]
             print(
                 f"{name}: {costs_us[name]:.1f} µs for each of {sends:,.0f} sends, "
                 f"{costs_us[name] / costs_us[baseline]:.3f}; "

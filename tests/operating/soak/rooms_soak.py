@@ -46,7 +46,7 @@ class Rooms(ProgramTest):
         room = create_room(cluster, "all", users)
         small = [create_room(cluster, f"room {number}", [sender, other]) for number in range(499)]
         for _ in range(20):
-            send_all(cluster, other, [{"roomId": each, "body": "x" * 200} for each in small])
+            send_all(cluster, other, [{"roomId": room_id, "body": "x" * 200} for room_id in small])
 
         def cost_s(**to: str) -> float:
             before = cluster.cpu_seconds()

@@ -323,7 +323,7 @@ def main() -> None:
                 ]
             report(part, found[part])
     if arguments.json:
-        compared = [one for part, pairs in found.items() for one in comparisons(part, pairs)]
+        compared = [comparison for part, pairs in found.items() for comparison in comparisons(part, pairs)]
         arguments.json.write_text(json.dumps({"comparisons": compared, "pairs": found}, indent=1) + "\n")
 
 

@@ -39,14 +39,16 @@ class Scan(ProgramTest):
         )
         # The finding "engine_problem" is about testssl.sh's own copy of OpenSSL.
         found = [
-            each for each in json.loads((self.folder / "found.json").read_text()) if each["id"] != "engine_problem"
+            finding
+            for finding in json.loads((self.folder / "found.json").read_text())
+            if finding["id"] != "engine_problem"
         ]
-        self.assertIn(("TLS1_3", "OK"), [(each["id"], each["severity"]) for each in found])
+        self.assertIn(("TLS1_3", "OK"), [(finding["id"], finding["severity"]) for finding in found])
         print(f"\n{len(found)} checks")
-        for each in found:
-            if each["severity"] not in HARMLESS_SEVERITIES[:-1]:
-                print(f"{each['severity']} {each['id']}: {each['finding']}")
-        return {each["id"] for each in found if each["severity"] not in HARMLESS_SEVERITIES}
+        for finding in found:
+            if finding["severity"] not in HARMLESS_SEVERITIES[:-1]:
+                print(f"{finding['severity']} {finding['id']}: {finding['finding']}")
+        return {finding["id"] for finding in found if finding["severity"] not in HARMLESS_SEVERITIES}
 
     def test_operators_certificate_has_no_findings(self) -> None:
         cluster = self.cluster(1, tls=True)
