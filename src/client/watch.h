@@ -34,7 +34,8 @@ class WatchHandler {
   virtual void on_resync() = 0;
   // Called when a stream fails or cannot be opened, and the watch will try again, preferably at another node.
   virtual void on_stream_error(const std::string& server, const base::Error& error) = 0;
-  // Called last, when the watch ends for good, for example because the session has ended.
+  // Called last, if an error ends the watch permanently, for example because the session has ended.
+  // Destroying the Watch does not call this method.
   virtual void on_end(const base::Error& error) = 0;
 };
 

@@ -48,7 +48,8 @@ class SearchIndex {
   };
   // With `changes_only`, the index applies edits and deletions but adds no new messages.
   enum class Scope : std::uint8_t { everything, changes_only };
-  // Brings the index closer to the read snapshot of `reader`. One call takes a few tens of milliseconds.
+  // Brings the index closer to the read snapshot of `reader`. One call does a limited amount of work,
+  // which typically takes a few tens of milliseconds.
   [[nodiscard]] base::Result<Progress> advance(Reader& reader, Scope scope = Scope::everything);
 
   // Makes later calls of advance() compare every indexed message with the state. Some messages and file names

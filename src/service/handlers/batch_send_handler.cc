@@ -65,9 +65,9 @@ std::optional<base::Error> error_of_result(const SendMessagesCall& call, const W
                                                 : std::optional(call->error_for_verdict(*result));
 }
 
-// Returns true if all messages failed in the same way, and none of the failures is a final verdict of the
-// state machine. Such an error is reported for the whole call, so that the client's normal retry logic
-// handles it.
+// Returns true if all messages failed with the same status code and outcome, and none of the failures is a
+// final verdict of the state machine. Such an error is reported for the whole call, so that the client's
+// normal retry logic handles it.
 bool is_call_wide_error(const std::vector<std::optional<base::Error>>& errors) {
   const auto& first = errors.front();
   return std::ranges::all_of(errors, [&](const auto& error) {
