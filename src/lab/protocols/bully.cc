@@ -156,7 +156,7 @@ class BullyReplica final : public Replica {
   }
 
   // A server that has just started probably lacks recent writes, and receives them during its first election.
-  // The server therefore queues all requests until that election has ended.
+  // The server therefore queues the clients' requests until that election has ended.
   void serve(const Execute& call, const Responder& respond) {
     if (has_caught_up_) {
       return respond(rpc::encode(rpc::Result{log_.execute(call)}));

@@ -13,8 +13,8 @@
 namespace parley::lab::write_to_all {
 namespace {
 
-// A client or server that receives the reply Starting retries after this delay. A client stops retrying once
-// its request has been waiting for five times the call timeout.
+// The pause between the reply Starting and the next call. A server pauses and retries only if
+// should_wait_for() is true. A client stops retrying once its request has waited for five call timeouts.
 constexpr Duration kRetryDelay{50};
 constexpr Duration kHeartbeatInterval{200};
 constexpr Duration kSkipTime{1000};
@@ -310,8 +310,7 @@ class WriteToAllClient final : public Client {
     call_ = {std::move(request)};
     on_response_ = std::move(on_response);
     submitted_at_ = environment_.now();
-    // Order the servers for this request. A server comes last if a call to it has failed recently, so it is
-    // called only if no other server answers.
+    // Order the servers for this request. A server comes last if a call to it has failed recently.
     candidates_.clear();
     for (const bool skipped : {false, true}) {
       for (const ServerId server : rotation_) {

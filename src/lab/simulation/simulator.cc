@@ -20,7 +20,7 @@ namespace {
 //   timers loop without delay.
 // - kMaxRequestTime limits the virtual time for which the simulator waits for the users' requests. It catches
 //   a client that never responds.
-// - kStormMessages (run_record.h) limits the messages that are sent.
+// - kStormMessages (run_record.h) limits the messages that are sent, not counting periodic ones.
 constexpr std::size_t kMaxActionsWithoutProgress = 100'000;
 constexpr Duration kMaxRequestTime{60'000};
 
