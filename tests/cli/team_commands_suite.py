@@ -103,7 +103,8 @@ class TeamCommands(unittest.TestCase):
         return user
 
     def setUp(self):
-        self.ann, self.bob = self.register("ann"), self.register("bob")
+        self.ann = self.register("ann")
+        self.bob = self.register("bob")
         self.room = f"#room-{self.ann.name}"
         self.ann.run("room", "create", self.room)
         self.bob.run("join", self.room)

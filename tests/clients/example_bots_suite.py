@@ -20,8 +20,11 @@ class ExampleBot:
     """One example, in a copy of its folder. `environment` must contain the bot's token."""
 
     def __init__(self, folder: Path, environment: dict[str, str]) -> None:
-        self.folder, self.environment = folder, environment
-        self.name, self.position_file, self.log_file = f"{folder.name}-bot", folder / "position", folder / "log"
+        self.folder = folder
+        self.environment = environment
+        self.name = f"{folder.name}-bot"
+        self.position_file = folder / "position"
+        self.log_file = folder / "log"
         self.build_script, run_script = re.findall(
             r"^```sh\n(.*?)^```", (folder / "README.md").read_text(), re.MULTILINE | re.DOTALL
         )

@@ -24,7 +24,8 @@ class SampleChat:
 
     def __init__(self, cluster):
         self.cluster = cluster
-        self.tokens, self.ids = {}, {}
+        self.tokens = {}
+        self.ids = {}
         for name in ("ann", "bob", "cy", "dee"):
             self.add_person(name)
         self.fill_public_room()

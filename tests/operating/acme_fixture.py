@@ -26,7 +26,8 @@ class ClusterBehindDns(Cluster):
 
     def __init__(self, folder: Path, count: int, https_port: int, redirect_port: int) -> None:
         super().__init__(BUILD, folder, count)
-        self.https_port, self.redirect_port = https_port, redirect_port
+        self.https_port = https_port
+        self.redirect_port = redirect_port
 
     @staticmethod
     def address(node: int) -> str:
@@ -91,7 +92,8 @@ class AcmeTest(ProgramTest):
     nodes: ClusterBehindDns
 
     def start_servers(self, lifetime_s: int = 90 * 86_400, is_https_blocked: bool = False) -> None:
-        self.https_port, self.redirect_port = free_port(), free_port()
+        self.https_port = free_port()
+        self.redirect_port = free_port()
         self.dns_queries = itertools.count()
         dns = self.enterContext(Dns(lambda: self.dns_records()))
         # To simulate a blocked HTTPS port, give pebble a port on which nothing listens.

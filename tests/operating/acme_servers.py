@@ -86,9 +86,13 @@ class Pebble:
         host: str = "127.0.0.1",
     ) -> None:
         folder.mkdir(exist_ok=True)
-        self.host, self.port, self.management_port = host, free_port(), free_port()
+        self.host = host
+        self.port = free_port()
+        self.management_port = free_port()
         self.directory = f"https://{host}:{self.port}/dir"
-        self.ca_file, self.key_file, self.log_file = folder / "server.crt", folder / "server.key", folder / "pebble.log"
+        self.ca_file = folder / "server.crt"
+        self.key_file = folder / "server.key"
+        self.log_file = folder / "pebble.log"
         subprocess.run(
             [
                 "openssl",

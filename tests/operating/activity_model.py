@@ -96,7 +96,8 @@ class ActivityModel:
     def edit(self, _position: int, _user: int, message_id: int, mentioned: frozenset[int]) -> None:
         message = self.messages[message_id]
         before = dataclasses.replace(message)
-        message.mentioned, message.mentions_all = mentioned, False
+        message.mentioned = mentioned
+        message.mentions_all = False
         for member in self.members[message.room]:
             if message.kind_for(member) is None or (member in mentioned and member not in before.mentioned):
                 self.read_items[member].discard(message_id)

@@ -55,7 +55,9 @@ class Alertmanager:
 
     def __init__(self, folder: Path, hook_url: str, environment: dict[str, str]) -> None:
         folder.mkdir()
-        self.port, self.log_file, self.environment = free_port(), folder / "log", environment
+        self.port = free_port()
+        self.log_file = folder / "log"
+        self.environment = environment
         (folder / "config.yml").write_text(
             json.dumps(
                 {

@@ -42,7 +42,8 @@ class IntegrationTest(ProgramTest):
     def setUp(self) -> None:
         """Creates the self-signed certificate for the servers that receive pushes and calls."""
         super().setUp()
-        self.receiver_ca, self.receiver_pem = self.folder / "receiver.crt", self.folder / "receiver.pem"
+        self.receiver_ca = self.folder / "receiver.crt"
+        self.receiver_pem = self.folder / "receiver.pem"
         self.command(
             "openssl",
             "req",

@@ -285,7 +285,8 @@ class Restores(BobsDevices, HookTest):
     def test_push_and_hooks_survive_a_restore_with_the_same_ca(self) -> None:
         self.start_chat(1)
         original, restored = self.nodes, self.cluster(1, "new")
-        restored.flags, restored.tls = original.flags, original.tls
+        restored.flags = original.flags
+        restored.tls = original.tls
         undelivered = self.back_up_with_failed_deliveries()
         self.nodes = restored
         self.assert_delivered_only_after_confirmation(undelivered)

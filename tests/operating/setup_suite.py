@@ -36,8 +36,12 @@ class Host:
 
     def __init__(self, folder):
         folder.mkdir()
-        self.folder, self.config, self.data = folder, folder / "parleyd.toml", folder / "data"
-        self.http, self.client, self.peer = free_port(), free_port(), free_port()
+        self.folder = folder
+        self.config = folder / "parleyd.toml"
+        self.data = folder / "data"
+        self.http = free_port()
+        self.client = free_port()
+        self.peer = free_port()
         packaged = (ROOT / "packaging/parleyd.toml").read_text().replace("/var/lib/parley", str(self.data))
         self.config.write_text(packaged + "priority = 7  # my edit\n")
         self.flags = [

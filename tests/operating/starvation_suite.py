@@ -30,7 +30,8 @@ class Starvation(ProgramTest):
         super().setUp()
         self.node = self.cluster(1)
         self.node.start()
-        self.port, self.pid = self.node.http[1], self.node.running[1].pid
+        self.port = self.node.http[1]
+        self.pid = self.node.running[1].pid
         self.token = register(self.node)
 
     def cpu_of(self, action: Callable[[], object]) -> tuple[float, float]:

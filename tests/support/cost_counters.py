@@ -30,7 +30,8 @@ def counting_library(build: Path) -> Path:
 
 class CostCounters:
     def __init__(self, build: Path, file: Path) -> None:
-        self.build, self.file = build, file
+        self.build = build
+        self.file = file
         file.write_bytes(bytes(4_096))
 
     @contextlib.contextmanager

@@ -17,7 +17,8 @@ class DelayedLink(socketserver.ThreadingTCPServer):
 
     def __init__(self, target_port: int, delay_s: float) -> None:
         super().__init__(("127.0.0.1", 0), DelayedConnection)
-        self.target_port, self.delay_s = target_port, delay_s
+        self.target_port = target_port
+        self.delay_s = delay_s
         self.address = f"127.0.0.1:{self.server_address[1]}"
 
     def __enter__(self) -> Self:

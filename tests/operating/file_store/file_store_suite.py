@@ -186,7 +186,8 @@ class FileStoreSuite(FileStoreTest):
         self.assert_files_open()  # This node has no settings for the store, so the files come from the backup.
         self.nodes.stop()
 
-        self.nodes, self.files = self.cluster(1, "recovered"), dict(files)
+        self.nodes = self.cluster(1, "recovered")
+        self.files = dict(files)
         shutil.copytree(self.folder / "n1", self.folder / "recovered/n1")
         self.command(BUILD / "parleyd", "--id", 1, "--data", "recovered/n1", "--recover-alone")
         self.nodes.flags[1] = self.store_flags

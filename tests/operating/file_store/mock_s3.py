@@ -16,7 +16,9 @@ class MockS3(http.server.ThreadingHTTPServer):
 
     def __init__(self) -> None:
         self.objects: dict[str, bytes] = {}
-        self.is_down, self.downloads, self.lock = False, 0, threading.Lock()
+        self.is_down = False
+        self.downloads = 0
+        self.lock = threading.Lock()
         super().__init__(("127.0.0.1", free_port()), S3Request)
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

@@ -82,7 +82,8 @@ class Push(PushTest):
     def start_with_accounts(self, cluster: Cluster) -> None:
         self.nodes = cluster
         users = start_with_users(cluster, SENDERS + SUBSCRIBERS)
-        self.senders, self.subscribers = users[:SENDERS], users[SENDERS:]
+        self.senders = users[:SENDERS]
+        self.subscribers = users[SENDERS:]
 
     def enable_push(self) -> None:
         self.wait_for_newest_format(self.call("AccountService/LogIn", name="ann", password=PASSWORD)["token"])

@@ -40,7 +40,10 @@ class Relay(socketserver.ThreadingTCPServer):
     daemon_threads = True
 
     def __init__(self, target_port: int) -> None:
-        self.target_port, self.bytes, self.limit, self.lock = target_port, 0, float("inf"), threading.Lock()
+        self.target_port = target_port
+        self.bytes = 0
+        self.limit = float("inf")
+        self.lock = threading.Lock()
         super().__init__(("127.0.0.1", free_port()), RelayedConnection)
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

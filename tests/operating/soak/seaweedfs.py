@@ -21,7 +21,8 @@ class SeaweedFsTest(ProgramTest):
             "actions": ["Admin", "Read", "Write", "List"],
         }
         (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
-        self.s3_port, self.https_port = free_port(), free_port()
+        self.s3_port = free_port()
+        self.https_port = free_port()
         self.parley("cluster", "init-tls", "ca", "--domain", "example.org")
         certificate, key = self.issue_certificate("s3", "ca", "s3")
         ports = [
