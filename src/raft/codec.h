@@ -23,7 +23,7 @@ namespace parley::raft {
 // data does not decode or fails validate() in membership.h.
 [[nodiscard]] std::expected<std::optional<Configuration>, std::string> configuration_of(const Entry& entry);
 
-// The name of the 0.1 releases (see deprecated.h).
+// Deprecated name from the 0.1 releases (see deprecated.h).
 [[nodiscard]] inline std::expected<BootstrapRecord, std::string> decode_founding(std::string_view bytes) {
   return decode_bootstrap_record(bytes);
 }

@@ -194,7 +194,7 @@ class Core {
   void fetched(const FetchRequest& request, std::vector<Entry> entries);
 
   // Reports that the state machine has applied all entries up to `index`. This lets the core deliver more
-  // entries, because Output::committed runs at most FlowConfig::max_unapplied_bytes ahead of that index.
+  // entries, because FlowConfig::max_unapplied_bytes limits how far Output::committed runs ahead of `index`.
   void applied(Index index);
 
   // Reports that a snapshot requested by Output::snapshot is verified and synced on this node's disk. `point`
@@ -210,15 +210,15 @@ class Core {
   // that need the discarded entries get a snapshot. The caller must ensure that the state machine has synced
   // `point` (docs/protocol.md, rule 7).
   void compacted(const CompactionPoint& point);
-  // On a leader, returns the index of the oldest snapshot that is currently offered to a peer. Only peers
-  // that have responded within the election timeout are considered. A peer that installs this snapshot will
+  // On a leader, returns the index of the oldest offered snapshot that a peer may still be fetching. Only
+  // peers that responded within the election timeout are considered. A peer that installs this snapshot will
   // then need the entries after that index. Compacting those entries would force the peer to fetch one
   // snapshot after another. The caller decides how long to postpone compaction for such a peer.
   [[nodiscard]] std::optional<Index> needed_after_snapshot() const;
 
   // Transfers leadership to `target` as soon as it has the whole log (Raft thesis 3.10). The leader rejects
-  // proposals meanwhile, and abandons the transfer after an election timeout. Does nothing if this node is
-  // not the leader or `target` is not a voter. `by_operator` sets Status::leads_by_order on the new leader.
+  // proposals meanwhile, and abandons the transfer after an election timeout. Does nothing unless this node
+  // is the leader and `target` is another voter. `by_operator` sets Status::leads_by_order on the new leader.
   void transfer_leadership(Member target, bool by_operator = false);
 
   // Stops leading without changing the term, and disables campaigning until may_campaign(true) is called
@@ -279,7 +279,7 @@ class Core {
   // Exposes the internal state, for diagnostics/invariants.h and diagnostics/describe.h.
   [[nodiscard]] const CoreState& machine() const { return *state_; }
 
-  // The names of the 0.1 releases (see deprecated.h).
+  // Deprecated names from the 0.1 releases (see deprecated.h).
   void found(const BootstrapRecord& record) { bootstrap(record); }
   void commit_news_may_wait(bool allowed) { may_defer_commit_notice(allowed); }
 

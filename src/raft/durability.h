@@ -75,7 +75,7 @@ class Durability {
   std::deque<Held> held_;
 };
 
-// The name of the 0.1 releases (see deprecated.h).
+// Deprecated name from the 0.1 releases (see deprecated.h).
 [[nodiscard]] inline bool says_it_all(const Message& later, const Message& earlier) {
   return supersedes(later, earlier);
 }

@@ -46,7 +46,7 @@ using Candidacies = std::map<NodeId, Candidacy>;
   return candidacy != candidacies.end() && candidacy->second.is_sound.value_or(false);
 }
 
-// The name of the 0.1 releases (see deprecated.h).
+// Deprecated name from the 0.1 releases (see deprecated.h).
 [[nodiscard]] inline bool says_it_is_sound(const Candidacies& candidacies, NodeId id) {
   return has_reported_sound(candidacies, id);
 }

@@ -2,7 +2,7 @@
 // the highest (term, index) that each member is known to have stored, and the members exchange these records.
 // If a member later has an older term, or a shorter log in the same term, it has lost data that it
 // acknowledged: its data folder was restored from an old copy, or its disk ignored a sync. Such a member must
-// not vote.
+// not vote. This class misses a rollback once the member has reached a later term (see CommittedPositions).
 //
 // Core works without this class. The Core's owner may create one beside it. Passive; used on the core thread.
 #pragma once
@@ -47,7 +47,7 @@ class DurablePositions {
   // Returns the recorded index of `member`, or 0 if there is no record.
   [[nodiscard]] Index index_of(const Member& member) const;
 
-  // The names of the 0.1 releases (see deprecated.h).
+  // Deprecated names from the 0.1 releases (see deprecated.h).
   void look(const Core& core) { observe(core); }
   void hear(const std::vector<DurablePosition>& known) { merge(known); }
 

@@ -42,7 +42,7 @@ class LeaderEligibility {
   // Like ineligibility_reason(), but also reports the stalled disk of a leader that remains eligible.
   [[nodiscard]] std::string_view trouble() const;
 
-  // The names of the 0.1 releases (see deprecated.h).
+  // Deprecated names from the 0.1 releases (see deprecated.h).
   void batch_leaves(std::uint64_t number) { batch_submitted(number); }
   void look(Core& core) { reevaluate(core); }
   [[nodiscard]] bool has_batches_under_way() const { return has_batches_in_flight(); }

@@ -93,7 +93,7 @@ enum class PolicyError : std::uint8_t {
   not_fit,            // transfer: the target reports that it cannot lead.
   no_eligible_voter,  // transfer without a target: no other voter can lead.
 
-  // The names of the 0.1 releases (see deprecated.h).
+  // Deprecated names from the 0.1 releases (see deprecated.h).
   id_lives = id_in_use,
   nobody_fit = no_eligible_voter,
 };
@@ -143,7 +143,7 @@ class MembershipPolicy {
   // not hand over to another voter just because that voter has a higher priority.
   [[nodiscard]] PolicyResult transfer(const Core& core, const Candidacies& candidacies, NodeId to) const;
 
-  // The names of the 0.1 releases (see deprecated.h).
+  // Deprecated names from the 0.1 releases (see deprecated.h).
   [[nodiscard]] std::optional<Decision> abdicate(const Core& core, const Candidacies& candidacies) {
     return give_up_leadership(core, candidacies);
   }

@@ -41,7 +41,7 @@ class RankedCampaign {
   // before due_us().
   [[nodiscard]] bool start_attempt_if_due(const Core& core, std::int64_t now_us);
 
-  // The names of the 0.1 releases (see deprecated.h).
+  // Deprecated names from the 0.1 releases (see deprecated.h).
   void give_way(std::int64_t now_us) { postpone(now_us); }
   [[nodiscard]] bool take_turn(const Core& core, std::int64_t now_us) {
     return start_attempt_if_due(core, now_us);
