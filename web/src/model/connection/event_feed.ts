@@ -347,8 +347,8 @@ export class EventFeed implements WatchHandler {
       return;
     }
     if (isLeader) {
-      // Of the remaining kinds of TabMessage, the leader tab handles only an 'outbox' that carries a
-      // committed chat message. The leader tab ignores any events that a previous leader tab forwarded,
+      // Of the remaining kinds of TabMessage, the leader tab's feed handles only an 'outbox' that carries a
+      // committed chat message. The feed ignores any events that a previous leader tab forwarded,
       // because its own stream delivers the same events.
       if (message.kind === 'outbox' && message.sent)
         this.#handler.onSent(fromBinary(MessageSchema, message.sent));

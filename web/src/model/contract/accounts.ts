@@ -71,7 +71,7 @@ export interface AuditLine {
 // What the login screen needs to know about the chat.
 export interface ChatInfo {
   readonly registration: Registration;
-  readonly hasNoAccounts: boolean; // The next account to be created becomes the admin.
+  readonly hasNoAccounts: boolean; // The next person to register normally becomes the admin.
   readonly name: string; // Empty if the chat has no name.
   readonly ssoLabel?: string; // The name of the single sign-on provider, if there is one.
   readonly passwordsDisabled?: boolean; // Only the emergency admin may log in with a password.

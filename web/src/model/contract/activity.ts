@@ -9,7 +9,7 @@ import type { ConversationRef, ShownMessage } from './messages';
 // - mention: a message mentions the user by name or with @here.
 // - reply: a message quotes one of the user's messages.
 // - all: a message mentions @all.
-// - thread: a thread that the user follows has replies.
+// - thread: the user follows a thread. One item stands for all of its replies.
 export type ActivityKind = 'mention' | 'reply' | 'all' | 'thread';
 
 // A message that is shown outside its conversation.

@@ -7,8 +7,9 @@ export interface ClusterNode {
   readonly peerAddr: string;
   readonly clientAddr: string;
   readonly httpAddr: string;
+  // Only the leader knows the match index of other nodes. Any other reporting node gives zero for them.
   readonly matchIndex: bigint;
-  readonly lag: number; // The number of entries by which this node's log is behind the commit index.
+  readonly lag: number; // The number of entries by which `matchIndex` is behind the commit index.
   readonly lastContactMs?: number;
   readonly healthy: boolean;
   // Whether the node's disk is full, according to the node that supplied this view.

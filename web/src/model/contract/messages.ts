@@ -220,8 +220,9 @@ export interface Timeline {
 // once `hasOlder` is false.
 export interface ThreadTimeline extends Timeline {
   readonly threadId: bigint;
-  // The thread's first message. Undefined while it loads. Also undefined if the user cannot see the message.
-  // If the user cannot see it and the thread is in a room, `Timeline.error` holds the reason.
+  // The thread's first message, or undefined while it loads. If the room hides its past and the user can see
+  // only replies, this is a placeholder without a sender or a text. In any other case in which the user cannot
+  // see the message, this is undefined. For a thread in a room, `Timeline.error` then holds the reason.
   readonly firstMessage: ReadonlySignal<ShownMessage | undefined>;
   // False for a thread in a direct conversation. Such a thread cannot be followed.
   readonly isInRoom: boolean;

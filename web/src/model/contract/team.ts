@@ -38,7 +38,7 @@ export interface Room extends RoomSettings {
   readonly hidesPast: boolean;
   readonly archived: boolean;
   readonly memberCount: number;
-  readonly owner: boolean; // Whether the user is an owner.
+  readonly owner: boolean; // Whether the user has an owner's rights, as an owner or as an admin.
   readonly muted: boolean;
   // In App.conversations, the number of the user's unread activity items in the room. Elsewhere, the number of
   // unread mentions.
@@ -70,7 +70,7 @@ export interface Rooms {
   // Finds a room by `id` if that is given, and otherwise by its current or a former name.
   find(name: string, id?: bigint): Promise<Outcome<Room>>;
   // Finds or creates the group that consists of the user and `people`, who must be 2 to 8 other accounts.
-  // When the call returns, App.conversations contains the group.
+  // Before it returns, the call reloads the user's rooms, so that App.conversations contains the group.
   openGroup(people: readonly bigint[]): Promise<Outcome<Room>>;
   members(id: bigint): Promise<Outcome<readonly RoomMember[]>>;
   create(room: RoomSettings & { readonly hidesPast: boolean }): Promise<Outcome<bigint>>;

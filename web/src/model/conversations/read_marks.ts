@@ -71,7 +71,8 @@ export class ReadMarks {
     for (const id of ids) this.#seen.delete(id);
   }
 
-  // Sends a batch now. Resolves when all writes in flight have ended.
+  // Sends a batch now, if writes are possible or `evenIfReadOnly` is set. Resolves when all writes in flight
+  // have ended.
   async flush({ evenIfReadOnly = false } = {}): Promise<void> {
     const messageIds = [...this.#seen].filter((id) => !this.#inFlight.has(id)).slice(0, this.#context.maxIds);
     const mayWrite = evenIfReadOnly || this.#context.mayWrite.peek();

@@ -188,8 +188,8 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
   }
 
   // Whether the event may change the user's read position in the thread, or may make the user start or stop following
-  // the thread. An account starts to follow when it replies or is mentioned, and the first message's author does so at
-  // the first reply.
+  // the thread. An account can start to follow when it replies or is mentioned, and the first message's author does so
+  // at the first reply.
   #mayChangeFollowing(response: WatchResponse): boolean {
     const { event } = response;
     const { account } = this.context;

@@ -5,7 +5,8 @@
 // same request id, unless it is certain that no attempt with that id can take effect. So reloads, lost
 // responses and a change of leader tab neither lose, duplicate nor reorder messages.
 //
-// The order has two exceptions:
+// The order has three exceptions:
+// - Later messages do not wait for a message that has failed, although the user may retry it.
 // - A message with files is sent once its files are uploaded, and later messages do not wait for it.
 // - An entry that could not be saved stays in memory. The tab that holds the entry sends it, possibly before
 //   older entries.

@@ -42,7 +42,8 @@ export class ReadPositions {
     if (!this.#scheduled.has(id)) void this.#sendUntilConfirmed(id);
   }
 
-  // Sends the waiting positions now. Resolves when all writes in flight have ended.
+  // Sends the waiting positions now, if writes are possible or `evenIfReadOnly` is set. Resolves when all
+  // writes in flight have ended.
   async flush({ evenIfReadOnly = false } = {}): Promise<void> {
     if (evenIfReadOnly || this.#mayWrite.peek())
       await Promise.all([...this.#unconfirmed].map((id) => this.#send(id)));

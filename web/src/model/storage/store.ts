@@ -27,7 +27,8 @@ export interface OutboxEntry {
   // Assigned by the store, and defines the sending order across all tabs. Negative for an entry in memory.
   readonly sequence: number;
   readonly key: string; // The key of the ShownMessage that displays this entry.
-  // The account's id. Ids are stored as decimal strings, because a bigint cannot be an IndexedDB key.
+  // The account's id as a decimal string, because a bigint cannot be an IndexedDB key. An entry that was read
+  // from the database may have a suffix after the id (see accountKeyOf).
   readonly account: string;
   readonly recipient: string;
   readonly recipientId?: string;
