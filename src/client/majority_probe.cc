@@ -101,7 +101,8 @@ std::optional<std::size_t> MajorityProbe::on_response(Time now) {
   // is writable.
   if (call->status.ok() && node_status.writable() && age_of(node_status.as_of()) < kGracePeriod &&
       node_status.cluster_id() == cluster_id_) {
-    // The watched node may simply have recovered, so let its next heartbeat decide.
+    // If the probed server is the watched one, it may simply have recovered, so let its next heartbeat
+    // decide.
     has_watched_server_passed_ = call->server == watched_server_;
     return has_watched_server_passed_ ? std::nullopt : std::optional(call->server);
   }

@@ -49,11 +49,11 @@ std::string remedy_for_pending_order(const PublicCertificateState& certificate, 
          remedy_for_acme(certificate, now_unix_s);
 }
 
-// Returns the finding on the public certificate. It reports a problem if the certificate is missing, has
-// expired, has not been renewed in time, or comes from the staging server or a server that the settings do
-// not name. Certificates last from days to months, so the thresholds for a warning are fractions of the
-// lifetime. Renewal begins when a third of the lifetime is left, unless the ACME server recommends another
-// time.
+// Returns the finding on the public certificate. It reports a problem if the last attempt failed, or if the
+// certificate is missing, has expired, has not been renewed in time, or comes from the staging server or a
+// server that the settings do not name. Certificates last from days to months, so the thresholds for a
+// warning are fractions of the lifetime. Renewal begins when a third of the lifetime is left, unless the ACME
+// server recommends another time.
 Finding check_public_certificate(const PublicCertificateState& certificate, std::int64_t now_unix_s) {
   const std::string& domain = certificate.domain;
   const bool has_failed = !certificate.last_error.empty();

@@ -22,8 +22,9 @@ void declare_items(void* declared, std::size_t count) {
 
 // cbor_load() allocates as much memory as an array or a map declares, and recurses into nested items. Hostile
 // input could thus exhaust the memory or the stack. So before cbor_load() runs, this function checks that the
-// item at the start of `bytes`, with everything nested in it, has at most kMaxCborItems items. It uses the
-// streaming decoder, which neither allocates nor recurses.
+// item at the start of `bytes`, with everything nested in it, has at most kMaxCborItems items. A tag or an
+// item of indefinite length always fails the check. The function uses the streaming decoder, which neither
+// allocates nor recurses.
 bool is_within_cbor_limits(std::string_view bytes) {
   cbor_callbacks callbacks = cbor_empty_callbacks;
   callbacks.array_start = declare_items;

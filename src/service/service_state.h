@@ -29,7 +29,7 @@ class Stream;
 struct Service::State {
   State(node::ChatNode& chat_node, ServiceOptions service_options);
   // Called when a read snapshot has confirmed a caller's session. Caches the session's account, records the
-  // use of the session, and updates `format`, the newest state format that any read snapshot has shown.
+  // use of the session, and updates `format`.
   void on_session_found(const chat::SessionHash& session, const chat::SessionInfo& info) {
     session_cache.add(session, info.account);
     session_renewer->record_use(session, info);
@@ -59,7 +59,8 @@ struct Service::State {
   std::atomic<std::size_t> bulk_sends{0};  // SendMessages calls in progress
   const std::shared_ptr<ResponseBudget> response_budget =
       std::make_shared<ResponseBudget>(options.max_response_bytes_in_flight);
-  // The newest state format that any read snapshot has shown.
+  // The newest state format that a session lookup or read_unauthenticated() has seen. It can be older than
+  // the state's actual format.
   std::atomic<chat::StateFormat> format = chat::StateFormat::v1;
   std::atomic<bool> stopping{false};
 

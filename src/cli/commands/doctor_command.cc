@@ -182,9 +182,9 @@ void print_finding(const Finding& finding, bool as_json) {
 }
 
 // Returns the local node's status. In a new cluster, the members need a moment to announce their addresses,
-// and a node cannot be probed until it has. So while a connected member lacks an address, this function reads
-// the status again, for up to two seconds. An announcement is a write, so it does not wait if writes are
-// impossible.
+// and a node cannot be probed before that. So while a connected member lacks an address, this function reads
+// the status again, for up to two seconds. The function does not wait if writes are impossible, because an
+// announcement is a write.
 base::Result<v1::GetStatusResponse> read_status_with_addresses(client::AdminClient& node,
                                                                std::chrono::milliseconds timeout) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(2);

@@ -279,8 +279,8 @@ MembershipNews MembershipManager::on_removal_message(const raft::Member& from, c
 }
 
 // Copies committed removals from the log to `former_members_`, so that this node still knows of them after
-// the log is compacted. A log entry can be the only record of a removal (see all_support_removed_list()). The
-// first call examines the whole log, and each later call only the newly committed entries.
+// the log is compacted. A log entry can be the only record of a removal (see all_support_removed_list()).
+// Each call examines only the committed entries that no earlier call has examined.
 void MembershipManager::remember_removals_in_log() {
   const raft::Core& core = log_.core();
   for (searched_up_to_ = std::max(searched_up_to_, core.compaction().index);
