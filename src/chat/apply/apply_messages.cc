@@ -98,8 +98,8 @@ Message CommandExecutor::insert_message(const SendMessage& command, Conversation
   const MessageLocation location{MessageId(position_.value()), conversation, lane};
   MessageRow row{location, sender, wall_unix_ms(), command.request.id, command.body};
   if (!command.files.empty()) {
-    // A message without text gets the file names as its body, because search, quotes and clients without
-    // support for files use only the body.
+    // A message without text gets the file names as its body, because quotes and clients without support for
+    // files use only the body.
     const std::string names = attach_files(command.files, conversation);
     if (row.body.empty()) {
       row.body = names;

@@ -134,7 +134,8 @@ class AddresseeChange {
       items.put_unread(key, after_.message.id, *new_kind, position_);
     }
     if (new_kind == ActivityKind::mention && !after_.thread.is_none()) {
-      // Make the mentioned member follow the thread. Treat the replies before the mention as already read.
+      // Make the mentioned member follow the thread, unless that member has unfollowed it. Treat the replies
+      // before the mention as already read.
       const MessageId just_before(position_.value() - 1);
       ThreadFollowers followers(store_, limits_, after_.thread);
       if (const auto follower = followers.follow_automatically(key, just_before)) {

@@ -37,9 +37,9 @@ struct SessionInfo {
   AccountId account;
   std::string account_name;
   bool is_renewable = false;  // RenewSession would extend the session.
-  // Whether the session has ever been renewed. SessionRenewer uses this flag when it checks that all members
-  // support the RenewSession command. A node may propose that command only if all members support it, so an
-  // earlier renewal proves that all members supported the command at that time.
+  // Whether the session has ever been renewed, or comes from a device login. Either proves that all members
+  // supported the RenewSession command at that time. SessionRenewer uses this flag, because a node may
+  // propose that command only if all members support it.
   bool was_renewed = false;
   StateFormat format = StateFormat::v1;  // The state format of the read snapshot.
 };
@@ -207,7 +207,7 @@ class Reader {
                                                                   ChunkNumber number,
                                                                   bool room_preview = false);
   // Returns the messages that have files, newest first. Uses only `peer`, `conversation` and `page` of
-  // `query`.
+  // `query`. If neither `peer` nor `conversation` is set, searches all of the caller's conversations.
   [[nodiscard]] base::Result<Page<Message>> messages_with_files(AccountId caller, const MessageQuery& query);
   [[nodiscard]] base::Result<Page<File>> uploads(AccountId caller, const PageRequest& page);
   [[nodiscard]] base::Result<FileSpace> file_space(AccountId caller);
@@ -240,7 +240,8 @@ class Reader {
   [[nodiscard]] base::Result<Page<AuditEntry>> audit_log(bool admins_only, const PageRequest& page);
   // Predicts whether `command` will be refused, so that the service need not hash a password for it.
   // `command` must be CreateAccount or ResetPassword. For CreateAccount, checks the login policy, the
-  // registration setting and the invitation. For ResetPassword, checks only the link.
+  // registration setting and the invitation. For ResetPassword, checks only the link. A retry whose result is
+  // stored always passes.
   [[nodiscard]] base::Result<Verdict> precheck_access(const Command& command);
   [[nodiscard]] base::Result<LoginLimitStatus> failed_login_budget(LoginNameKey name, AccountId account,
                                                                    const Origin& from);
@@ -294,7 +295,8 @@ class Reader {
   [[nodiscard]] base::Result<std::optional<DueCall>> due_call(HookId id, MessageId message);
 
   // Returns the stored result for the command's request id, if that result belongs to the command's account
-  // or session. The state stores only some fields of a result, so the others are rebuilt from `command`.
+  // or session. The state stores only some fields of a result, so the others are rebuilt from `command`. If
+  // the id was used for a write with different content, the verdict is Verdict::request_id_reused.
   //
   // So that a retry gets the same result as the first attempt (rule 5), the service calls this function:
   // - before it verifies a write's password;

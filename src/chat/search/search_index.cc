@@ -419,7 +419,7 @@ class SearchIndex::IndexFile {
       std::ranges::for_each(deleted->ids, [&](MessageId id) { erase_if_unreadable(store, id); });
     } else if (std::holds_alternative<EventRecord::AccountDeletedPayload>(record.payload)) {
       // apply_events() also finds deleted accounts in the audit log. This event is still needed, because
-      // state format 1 has no audit log.
+      // state format 1 has no audit log, and because an erasure is logged with a different action.
       note_deleted_account(record.author);
     } else if (const auto* const changed = std::get_if<EventRecord::MessagePayload>(&record.payload);
                changed != nullptr && changes_content(changed->change)) {

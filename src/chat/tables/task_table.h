@@ -28,7 +28,7 @@ enum class TaskKind : std::uint8_t {
   // When a room's last owner leaves, a new owner is appointed. This task records the event for that change.
   announce_owner = 6,
   join_pending_rooms = 7,  // Adds new accounts to the default rooms and to the rooms of their invitations.
-  fill_default_room = 8,   // Adds all accounts to a new default room.
+  fill_default_room = 8,   // Adds the enabled accounts, except bots, to a new default room.
   clear_departures = 9,    // Deletes the activity items and follows of accounts that have left a room.
   erase_preferences = 10,  // Deletes the preferences and saved messages of a deleted account.
   import_all_items = 11,   // Creates the activity items for an unread @all from an older format.
@@ -52,8 +52,8 @@ enum class TaskKind : std::uint8_t {
   expire_messages = 22,  // One pass over all conversations that have a retention period.
 };
 
-// The task kinds in this range are urgent: users wait for their results, so the leader proposes Sweeps for
-// them even under load.
+// The task kinds in this range are urgent: users wait for their results, so under load the leader proposes
+// Sweeps for them more often than for ordinary clean-up.
 inline constexpr TaskKind kFirstUrgentTask = TaskKind::announce_owner;
 inline constexpr TaskKind kLastUrgentTask = TaskKind::fill_default_room;
 
