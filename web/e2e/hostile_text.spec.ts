@@ -84,7 +84,7 @@ test('hostile text stays text wherever it is shown', async ({ open, person, clus
   await chat.composer.fill('');
   await message.hover();
   await message.getByRole('button', { name: 'Reply', exact: true }).click();
-  await expectOnlyText(page.locator('.task'));
+  await expectOnlyText(page.locator('.composer-context'));
   await expectDialogAfter(page.getByRole('button', { name: 'Pinned messages' }).click());
   await expectDialogAfter(page.getByRole('button', { name: 'Members and details' }).click());
   await expectDialogAfter(message.locator('.names').first().click());

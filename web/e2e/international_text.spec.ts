@@ -4,13 +4,13 @@ import { devices } from '@playwright/test';
 
 import { expect, test, type ChatPage } from './support/test';
 
-// Returns the largest overlap between a message's text and the `.meta` element, which holds the message's
-// time and delivery icon.
+// Returns the largest overlap between a message's text and the `.message-meta` element, which holds the
+// message's time and delivery icon.
 const overlap_px = (chat: ChatPage, index: number): Promise<number> =>
   chat.messages.nth(index).evaluate((message) => {
     const range = document.createRange();
     range.selectNodeContents(message.querySelector('.body')!);
-    const meta = message.querySelector('.meta')!.getBoundingClientRect();
+    const meta = message.querySelector('.message-meta')!.getBoundingClientRect();
     return Math.max(
       0,
       ...[...range.getClientRects()].map((line) =>

@@ -90,12 +90,12 @@ test('a thread is started, followed and summarized, and messages are linked, sav
 
   await test.step('the scroll position and the reply target survive a look elsewhere', async () => {
     await chat.chooseFromMenu(chat.message('note 12'), 'Reply');
-    await expect(page.locator('.task')).toContainText('note 12');
+    await expect(page.locator('.composer-context')).toContainText('note 12');
     const offset = await chat.offsetOf('note 12');
     await chat.room(otherName).click();
-    await expect(page.locator('.task')).toHaveCount(0);
+    await expect(page.locator('.composer-context')).toHaveCount(0);
     await chat.room(name).click();
-    await expect(page.locator('.task')).toContainText('note 12');
+    await expect(page.locator('.composer-context')).toContainText('note 12');
     await expect.poll(() => chat.offsetOf('note 12')).toBe(offset);
   });
 
@@ -174,9 +174,9 @@ test('on a phone a long press reacts and opens a thread, and a swipe in either d
   await expect(button(chat.message(long), /^🎉 1/)).toHaveAttribute('aria-pressed', 'true');
 
   await swipe(long, 100);
-  await expect(page.locator('.task')).toContainText('many words');
+  await expect(page.locator('.composer-context')).toContainText('many words');
   await swipe(hebrew, -100);
-  await expect(page.locator('.task')).toContainText(hebrew);
+  await expect(page.locator('.composer-context')).toContainText(hebrew);
 
   await longPress(hebrew);
   await button(chat.menu, 'Reply in thread').tap();

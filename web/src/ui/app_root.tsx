@@ -153,7 +153,7 @@ function Shell() {
       data-search={search !== 'closed' && !view.clusterShown.value}
     >
       <main class="panes">
-        <h1 class="vh">Parley</h1>
+        <h1 class="visually-hidden">Parley</h1>
         <Banner />
         <Sidebar screen={tab !== null && tab !== 'conversations' ? <MainArea /> : undefined} />
         {search !== 'closed' && <SearchPanel />}

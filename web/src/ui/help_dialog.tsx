@@ -44,7 +44,7 @@ const statuses: readonly DeliveryStatus[] = ['queued', 'committed', 'read', 'fai
 function Basics() {
   return (
     <>
-      <section class="section with-touch">
+      <section class="section touch-only">
         <h3>Messages</h3>
         <p>
           Press and hold a message to react, start a thread, edit, save or delete. Swipe a message to reply to
@@ -74,9 +74,9 @@ export function HelpDialog() {
     >
       <div class="dialog-body" tabIndex={0} role="group" aria-label="Help">
         <Basics />
-        <section class="section with-keys">
+        <section class="section keyboard-only">
           <h3>Keyboard shortcuts</h3>
-          <dl class="keys">
+          <dl class="key-list">
             {keys.map((entry) => (
               <>
                 <dt>
@@ -93,7 +93,7 @@ export function HelpDialog() {
         </section>
         <section class="section">
           <h3>Formatting</h3>
-          <dl class="keys">
+          <dl class="key-list">
             {formats.map(([typed, description]) => (
               <>
                 <dt class="mono">{typed}</dt>

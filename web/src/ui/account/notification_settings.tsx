@@ -73,7 +73,7 @@ function QuietHoursSetting() {
       />
       {hours && (
         <>
-          <div class="buttons invite">
+          <div class="buttons inline-form">
             <TimeField
               label="From"
               minute={hours.startMinute}

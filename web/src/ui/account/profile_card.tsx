@@ -27,7 +27,7 @@ export function ProfileCard({ person, near }: ShownProfile) {
   return (
     <Dialog title={`Profile of ${name}`} class="menu popover-card" bare near={near} close={close}>
       <div class="dialog-body">
-        <div class="who">
+        <div class="title-row">
           <Avatar name={name} id={id} size={64} gone={profile?.gone ?? false} />
           <div class="profile-names">
             <h2>

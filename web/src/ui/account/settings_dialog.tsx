@@ -284,9 +284,9 @@ export function SettingsDialog() {
     >
       <div class="dialog-body">
         <section class="section">
-          <div class="who">
+          <div class="title-row">
             <Avatar name={session.name} id={session.id} size={40} />
-            <span class="who-name">{session.name}</span>
+            <span class="title-row-text">{session.name}</span>
             <button
               type="button"
               class="button button-small"

@@ -40,7 +40,7 @@ export function ItemRow({ item }: { readonly item: ActivityItem }) {
     <li class={unread ? 'hit-row activity-unread' : 'hit-row'}>
       <button type="button" class="hit activity-item" onClick={open}>
         <span class="hit-header">
-          {unread && <span class="vh">Unread: </span>}
+          {unread && <span class="visually-hidden">Unread: </span>}
           {kReasons[kind]} in {message.threadOnly && 'a thread in '}
           <b>
             <ConversationName peer={peer} />
@@ -88,7 +88,7 @@ export function UnreadConversationRow({ row }: { readonly row: ConversationRow }
         <span class="row-end">
           <span class="badge badge-for-me">
             {badgeText(row.forMe)}
-            <span class="vh"> unread</span>
+            <span class="visually-hidden"> unread</span>
           </span>
         </span>
       </button>

@@ -11,5 +11,9 @@ interface ScreenHeaderProps {
 }
 
 export function ScreenHeader(props: ScreenHeaderProps) {
-  return useView().isNarrow.value ? <h2 class="vh">{props.title}</h2> : <PaneHeader {...props} />;
+  return useView().isNarrow.value ? (
+    <h2 class="visually-hidden">{props.title}</h2>
+  ) : (
+    <PaneHeader {...props} />
+  );
 }

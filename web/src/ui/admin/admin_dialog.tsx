@@ -68,7 +68,7 @@ export function AdminDialog({ tab }: { readonly tab: keyof typeof kTabs }) {
   return (
     <Dialog
       title="Manage this chat"
-      class="manage"
+      class="admin-dialog"
       close={() => {
         dialog.value = null;
       }}

@@ -53,7 +53,7 @@ function BotRooms(props: BotProps) {
           ))}
         </ul>
       )}
-      <div class="buttons invite">
+      <div class="buttons inline-form">
         <RoomSelect
           label="Room to add"
           noRoomText="Choose a room"

@@ -120,8 +120,8 @@ export function DeliveryList({ title, load }: DeliveryListProps) {
   const [refreshes, setRefreshes] = useState(0);
   return (
     <>
-      <div class="who">
-        <h3 class="who-name">{title}</h3>
+      <div class="title-row">
+        <h3 class="title-row-text">{title}</h3>
         <SmallButton click={() => setRefreshes(refreshes + 1)}>Refresh</SmallButton>
       </div>
       <PagedList

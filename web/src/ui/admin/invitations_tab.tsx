@@ -204,7 +204,7 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
       <section class="section">
         <h3>Invite people</h3>
         {activity.isAvailable.value && <InvitationRooms chosen={roomIds} change={setRoomIds} />}
-        <div class="buttons invite">
+        <div class="buttons inline-form">
           <CountSelect
             label="For"
             options={[1, 5, 25, 100, 1_000]}

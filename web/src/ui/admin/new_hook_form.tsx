@@ -78,7 +78,7 @@ function HookFields(props: FieldsProps) {
         error={problems.bot}
         change={(bot) => edit({ bot })}
       />
-      <div class="buttons invite">
+      <div class="buttons inline-form">
         <RoomSelect
           label="Room"
           noRoomText={

@@ -110,7 +110,7 @@ function PersonRow({ admin, listed }: { readonly admin: Admin; readonly listed: 
     <li>
       <button type="button" class="entry" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
         <Avatar name={person.name} id={person.id} size={32} gone={status === 'disabled'} />
-        <span class="who-name">
+        <span class="title-row-text">
           <Name name={person.name} id={person.id} />
           {isSelf && <span class="row-self"> (you)</span>}
         </span>

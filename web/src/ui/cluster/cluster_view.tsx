@@ -60,7 +60,7 @@ function NodeCard({ node, view }: { readonly node: ClusterNode; readonly view: C
       </span>
       <div class="node-title">
         <span>
-          <span class="vh">Node {node.id}: </span>
+          <span class="visually-hidden">Node {node.id}: </span>
           {roleName(node)}
         </span>
         {node.isReporter && <span class="node-tag">reporting</span>}
@@ -104,7 +104,7 @@ function Change({ change, now }: { readonly change: LeaderChange; readonly now: 
       </span>
       <span class="change-gap">
         {change.gapMs === undefined ? (
-          <span class="vh">downtime unknown</span>
+          <span class="visually-hidden">downtime unknown</span>
         ) : (
           <>
             <GapBar gapMs={change.gapMs} />

@@ -61,12 +61,12 @@ function StorageProblem({ text }: { readonly text: string | null }) {
 function TaskBanner({ composer, id }: { readonly composer: ComposerState; readonly id: string }) {
   const { replyTarget, endTask } = composer;
   return (
-    <div class="task">
+    <div class="composer-context">
       {replyTarget ? <ReplyIcon /> : <EditIcon />}
       <div class="quote" id={id}>
         {replyTarget ? (
           <>
-            <span class="vh">Replying to </span>
+            <span class="visually-hidden">Replying to </span>
             <Quote of={replyTarget} />
           </>
         ) : (

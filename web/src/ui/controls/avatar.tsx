@@ -85,7 +85,7 @@ export function Name({ name, id, room }: Named) {
   if (isRoom(name))
     return (
       <>
-        <span class="vh">#</span>
+        <span class="visually-hidden">#</span>
         <bdi>{name.slice(1)}</bdi>
       </>
     );

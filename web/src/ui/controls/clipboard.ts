@@ -19,7 +19,7 @@ function copySelection(text: string): boolean {
   const box = document.createElement('textarea');
   box.value = text;
   box.readOnly = true; // Keeps a phone's keyboard from opening.
-  box.className = 'vh';
+  box.className = 'visually-hidden';
   // Put the field inside the modal dialog if one is open, because elements behind a modal dialog cannot be
   // selected.
   (document.querySelector('dialog:modal') ?? document.body).append(box);

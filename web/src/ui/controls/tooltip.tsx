@@ -43,7 +43,7 @@ export function Tooltip() {
     // touch screen, no event signals that the pointer has left the button, so the tooltip would otherwise
     // stay even after the view that contains the button has closed.
     const click = ({ target }: Event): void => {
-      if (target instanceof Element && target.closest('a, .icon-button, .me')) hide();
+      if (target instanceof Element && target.closest('a, .icon-button, .profile-button')) hide();
     };
     document.addEventListener('click', click);
     document.addEventListener('pointerover', show);
@@ -60,5 +60,5 @@ export function Tooltip() {
       document.removeEventListener('keydown', keys);
     };
   }, []);
-  return <div ref={element} class="tip" role="tooltip" popover="manual" />;
+  return <div ref={element} class="tooltip" role="tooltip" popover="manual" />;
 }

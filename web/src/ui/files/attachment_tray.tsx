@@ -113,7 +113,9 @@ export function StagedFiles({ tray, done }: Props) {
         </ul>
       )}
       <div aria-live="polite">
-        {items.length > 0 && <span class="vh">{plural(items.length, 'file', 'files')} attached.</span>}
+        {items.length > 0 && (
+          <span class="visually-hidden">{plural(items.length, 'file', 'files')} attached.</span>
+        )}
         {named('found') && (
           <Switch
             label="Include location"

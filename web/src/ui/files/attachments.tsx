@@ -42,7 +42,7 @@ export function Attachments({ files: all, ...props }: Props & { readonly files: 
   const pictures = all.filter((file) => showsInline(file) && !files.isGone(file));
   const size = pictures.length === 1 && pictures[0] ? shownSize(pictures[0]) : undefined;
   return (
-    <div class="attached">
+    <div class="attachments">
       {pictures.length > 0 && (
         <div
           class={size ? `pictures${size.isStrip ? ' pictures-wide' : ''}` : 'pictures pictures-many'}

@@ -119,7 +119,7 @@ export function FileCard({ file, note, active = true, picture, children }: CardP
         <>
           {picture}
           <a class="file-open" tabIndex={tabIndex} {...linkTo(!opens)}>
-            <span class="vh">{opens ? 'Open' : 'Save'}</span>
+            <span class="visually-hidden">{opens ? 'Open' : 'Save'}</span>
             {!picture && (
               <span class="file-icon">
                 <FileIcon />

@@ -136,7 +136,7 @@ export function PictureViewer({ first, candidates, close }: PictureViewerProps) 
           <CloseIcon />
         </button>
       </FileCard>
-      <div class="vh" role="status">
+      <div class="visually-hidden" role="status">
         {file.name}, {counter}
       </div>
       <div

@@ -22,7 +22,7 @@ const isNumber = (text = '0'): boolean => /^\s*\d{1,7}(\.\d+)?\s*$/u.test(text);
 
 function Usage({ label, used, of }: { readonly label: string; readonly used: bigint; readonly of: bigint }) {
   return (
-    <label class="usage field-hint">
+    <label class="storage-usage field-hint">
       {label} {sizeLabel(used)} of {sizeLabel(of)}.<progress max={Number(of)} value={Number(used)} />
     </label>
   );
@@ -60,7 +60,7 @@ function Limits({ admin, usage, changed }: LimitsProps) {
     <form onSubmit={save}>
       <h3>File limits</h3>
       <Usage label="Total used:" used={usage.clusterUsedBytes} of={usage.clusterBytes} />
-      <div class="limits">
+      <div class="storage-limits">
         {kLimits.map(([name, label, unit]) => (
           <Field
             label={label}
@@ -137,7 +137,7 @@ export function FileSettings() {
           of={usage.value.accountBytes}
         />
       ) : (
-        <p class="usage">{usage?.message ?? 'Loading…'}</p>
+        <p class="storage-usage">{usage?.message ?? 'Loading…'}</p>
       )}
       <details onToggle={({ currentTarget }) => setListed(currentTarget.open)}>
         <summary class="text-button">Your uploads</summary>

@@ -42,7 +42,8 @@ function NextMention({ timeline, viewport, count }: JumpProps & { readonly count
   };
   return (
     <button type="button" class="jump" onClick={jump}>
-      <span class="vh">Jump to </span>Next mention <span class="badge badge-at">@{badgeText(count)}</span>
+      <span class="visually-hidden">Jump to </span>Next mention{' '}
+      <span class="badge badge-at">@{badgeText(count)}</span>
     </button>
   );
 }
@@ -87,7 +88,7 @@ export function JumpButtons({ timeline, viewport }: JumpProps) {
   return (
     <>
       {above > 0 && (
-        <div class="to-unread">
+        <div class="unread-jumps">
           <button type="button" class="jump" onClick={go('first_unread')}>
             <UpIcon />
             {isAboveCounted && <span class="badge">{badgeText(above)}</span>}First unread

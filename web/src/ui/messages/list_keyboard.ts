@@ -14,7 +14,7 @@ export function useArrowNavigation(scroller: { readonly current: HTMLElement | n
     // The arrow keys also work when a link or button inside a message has the focus, as it does after
     // Shift-Tab from the composer. On the "Show more" button and in code blocks they scroll instead.
     const onMessage =
-      target !== null && event.target instanceof Element && !event.target.matches('.fold, pre');
+      target !== null && event.target instanceof Element && !event.target.matches('.fold-button, pre');
     if (step === undefined || event.altKey || event.ctrlKey || event.metaKey || (!onLog && !onMessage))
       return;
     const all = [...(scroller.current?.querySelectorAll<HTMLElement>('[data-key]') ?? [])];

@@ -32,7 +32,7 @@ export interface MessageProps extends MessagePartProps {
 
 function timeAndStatus({ at, status }: ShownMessage, timeLabel = clockLabel) {
   return (
-    <span class="meta">
+    <span class="message-meta">
       {at !== undefined && (
         <time dateTime={at.toISOString()} data-tip={fullLabel(at)}>
           {timeLabel(at)}
@@ -79,7 +79,7 @@ function replyContext({ message, active, actions, rules }: MessageProps) {
       )}
       {replyTo && !quotesThread && (
         <button type="button" class="quote" tabIndex={tab} onClick={() => actions.jump(replyTo.messageId)}>
-          <span class="vh">In reply to </span>
+          <span class="visually-hidden">In reply to </span>
           <Quote of={replyTo} />
         </button>
       )}
@@ -141,7 +141,7 @@ function MessageView(props: MessageProps) {
       {showsSender && senderLine(props)}
       <div class="line">
         <div class={!isRow && endsRightToLeft(body) ? 'bubble bubble-rtl' : 'bubble'}>
-          {!showsSender && <span class="vh">{message.mine && !isRow ? 'You' : sender}: </span>}
+          {!showsSender && <span class="visually-hidden">{message.mine && !isRow ? 'You' : sender}: </span>}
           {(message.replyTo !== undefined || message.threadId !== undefined) && replyContext(props)}
           {!isRow && files}
           {!message.hasOnlyFiles && (

@@ -48,7 +48,7 @@ export function MessageBody({
         <button
           ref={button}
           type="button"
-          class="text-button fold"
+          class="text-button fold-button"
           tabIndex={active ? 0 : -1}
           aria-expanded={isOpen === true}
           onClick={() => setOpen(!isOpen)}

@@ -165,7 +165,7 @@ function ListStart({
 function UnsentCount({ messages }: { readonly messages: readonly ShownMessage[] }) {
   const waiting = messages.filter(isUnsent);
   return (
-    <div class="waiting">
+    <div class="unsent-count">
       {waiting[0] !== undefined && (
         <span key={waiting[0].key}>
           {waiting.length === 1 ? 'Not sent yet' : `${String(waiting.length)} messages not sent yet`}

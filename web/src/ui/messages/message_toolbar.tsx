@@ -29,7 +29,7 @@ export function Toolbar({ message, active, actions, rules }: MessagePartProps) {
     </button>
   );
   return (
-    <div class={isWaiting ? 'tools tools-waiting' : 'tools'}>
+    <div class={isWaiting ? 'message-toolbar message-toolbar-waiting' : 'message-toolbar'}>
       {tool('Copy text', <CopyIcon />, 'tool-copy', () => actions.copy(message))}
       {allowed.reply &&
         tool('React', <ReactIcon />, '', (near) => actions.showDialog('react', message, near))}

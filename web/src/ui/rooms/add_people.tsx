@@ -41,7 +41,7 @@ export function AddPeople({ room }: { readonly room: Room }) {
     );
   };
   return (
-    <Dialog title={`Add people to #${room.name}`} class="tall" close={close}>
+    <Dialog title={`Add people to #${room.name}`} class="dialog-tall" close={close}>
       <div class="dialog-body">
         <section class="section">
           <PeoplePicker picker={picker} submit={add} emptyText="Everyone is already in this room." />

@@ -44,7 +44,7 @@ function LevelChoice({ id, row }: { readonly id: bigint; readonly row: Conversat
     });
   };
   return (
-    <div class="levels" role="radiogroup" aria-label="Notifications">
+    <div class="notification-levels" role="radiogroup" aria-label="Notifications">
       {levels.map((level) => (
         <label key={level} class="switch">
           <input

@@ -27,7 +27,7 @@ export function NewConversation() {
   return (
     <Dialog
       title="Start a conversation"
-      class="tall"
+      class="dialog-tall"
       close={() => {
         view.dialog.value = null;
       }}

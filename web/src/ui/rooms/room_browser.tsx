@@ -72,14 +72,14 @@ export function RoomBrowser() {
   return (
     <Dialog
       title="Rooms"
-      class="tall"
+      class="dialog-tall"
       close={() => {
         dialog.value = null;
       }}
     >
       <div class="dialog-body">
         <section class="section">
-          <div class="buttons invite">
+          <div class="buttons inline-form">
             <Field label="Find a room" name="room" autocomplete="off" first value={typed} change={setTyped} />
             <button
               type="button"

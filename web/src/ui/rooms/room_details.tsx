@@ -120,7 +120,7 @@ export function RoomDetails({ room }: { readonly room: Room }) {
     <>
       <Dialog
         title={title}
-        class="tall"
+        class="dialog-tall"
         close={() => {
           view.dialog.value = null;
         }}

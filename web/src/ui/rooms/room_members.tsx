@@ -69,8 +69,8 @@ export function Members({ room }: { readonly room: Room }) {
     );
   return (
     <section class="section">
-      <div class="who">
-        <h3 class="who-name">{plural(room.memberCount, 'member', 'members')}</h3>
+      <div class="title-row">
+        <h3 class="title-row-text">{plural(room.memberCount, 'member', 'members')}</h3>
         <AddPeopleButton room={room} />
       </div>
       {(room.memberCount > kResultsPerPage || typed !== '') && (

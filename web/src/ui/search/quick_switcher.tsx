@@ -260,7 +260,7 @@ function ChoiceGroups({ id, choices, at, select }: ChoiceGroupsProps) {
 
 function SwitcherFooter({ message }: { readonly message: string }) {
   return (
-    <div class={message === '' ? 'switcher-foot with-keys' : 'switcher-foot'} role="status">
+    <div class={message === '' ? 'switcher-foot keyboard-only' : 'switcher-foot'} role="status">
       {message !== '' ? (
         <span>{message}</span>
       ) : (

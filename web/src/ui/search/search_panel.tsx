@@ -24,7 +24,7 @@ function SearchTips({ open }: { readonly open: boolean }) {
   return (
     <details open={open}>
       <summary>Search tips</summary>
-      <dl class="keys">
+      <dl class="key-list">
         {kHints.map(([typed, finds]) => (
           <>
             <dt class="mono">{typed}</dt>

@@ -32,31 +32,33 @@ function RowBadges({ row, isOpen }: RowProps) {
       {row.hasDraft && !isOpen && (
         <span class="row-draft" title="Draft">
           <EditIcon />
-          <span class="vh">draft</span>
+          <span class="visually-hidden">draft</span>
         </span>
       )}
       {row.level === 'nothing' && (
         <span title="Muted completely">
           <BellIcon isOff />
-          <span class="vh">silenced</span>
+          <span class="visually-hidden">silenced</span>
         </span>
       )}
       {row.queued > 0 && (
         <>
           <StatusIcon status="queued" />
-          <span class="vh">{row.queued} queued</span>
+          <span class="visually-hidden">{row.queued} queued</span>
         </>
       )}
       {isUnread(row) && mentions > 0 && (
         <span class={isDirect(row) ? 'badge badge-for-me' : 'badge badge-mention'}>
           {badgeText(mentions)}
-          <span class="vh">{isDirect(row) ? ' unread' : mentions === 1 ? ' mention' : ' mentions'}</span>
+          <span class="visually-hidden">
+            {isDirect(row) ? ' unread' : mentions === 1 ? ' mention' : ' mentions'}
+          </span>
         </span>
       )}
       {isUnread(row) && row.unread > 0 && (
         <span class={isDirect(row) ? 'badge badge-for-me' : 'badge badge-quiet'}>
           {badgeText(row.unread)}
-          <span class="vh"> unread</span>
+          <span class="visually-hidden"> unread</span>
         </span>
       )}
     </span>
@@ -115,9 +117,9 @@ export function Row({ row, isOpen }: RowProps) {
         <span class="row-name">
           <Name name={row.peer} id={row.peerId} room={room} />
           {quiet && <span class="row-self"> ({quiet})</span>}
-          {room?.byInvitation && <span class="vh">, {room.group ? 'group' : 'private'}</span>}
+          {room?.byInvitation && <span class="visually-hidden">, {room.group ? 'group' : 'private'}</span>}
           {row.peerGone ? (
-            <span class="vh">, account deleted</span>
+            <span class="visually-hidden">, account deleted</span>
           ) : (
             view.isSelf(row.peer) && <span class="row-self"> (you)</span>
           )}

@@ -32,7 +32,7 @@ function ActivityBadge() {
   return count === 0 ? null : (
     <span class="badge badge-for-me">
       {badgeText(count)}
-      <span class="vh"> new</span>
+      <span class="visually-hidden"> new</span>
     </span>
   );
 }

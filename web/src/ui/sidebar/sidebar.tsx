@@ -47,7 +47,7 @@ function ConnectionIndicator() {
   return (
     <button
       type="button"
-      class="pulse"
+      class="connection-indicator"
       aria-label={`${label}. Show cluster status`}
       aria-pressed={view.clusterShown.value}
       onClick={() => view.toggleCluster()}
@@ -65,13 +65,13 @@ function Footer() {
   const session = useView().app.session.value;
   const name = session.kind === 'signed_in' ? session.name : '';
   return (
-    <div class="foot">
-      <button type="button" class="me" data-tip="Your profile" onClick={show('profile')}>
-        <span class="vh">Your profile: </span>
+    <div class="sidebar-footer">
+      <button type="button" class="profile-button" data-tip="Your profile" onClick={show('profile')}>
+        <span class="visually-hidden">Your profile: </span>
         <Avatar name={name} id={me} size={32} />
-        <span class="me-text">
+        <span class="profile-button-text">
           <bdi>{profile?.displayName || name}</bdi>
-          {profile?.about && <bdi class="me-about">{profile.about}</bdi>}
+          {profile?.about && <bdi class="profile-button-about">{profile.about}</bdi>}
         </span>
       </button>
       <ConnectionIndicator />
@@ -87,10 +87,10 @@ function Footer() {
 function FindButton() {
   const show = useDialogOpener();
   return (
-    <button type="button" class="find" onClick={show('switcher')}>
+    <button type="button" class="find-button" onClick={show('switcher')}>
       <PeopleIcon />
       <span>Find people or rooms</span>
-      <kbd class="kbd with-keys" aria-hidden="true">
+      <kbd class="kbd keyboard-only" aria-hidden="true">
         {kCommandKey} K
       </kbd>
     </button>
@@ -104,7 +104,7 @@ export function Sidebar({ screen }: { readonly screen: JSX.Element | undefined }
   const isNarrow = view.isNarrow.value;
   return (
     <nav class="list-pane" aria-label="Conversations">
-      <div class="list-head">
+      <div class="sidebar-header">
         <div class="brand">
           <Logo size={22} />
           <bdi>{view.app.access.chatName.value || 'Parley'}</bdi>

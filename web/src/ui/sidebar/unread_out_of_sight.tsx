@@ -31,7 +31,7 @@ function EdgeButton({ edge, rows }: { readonly edge: keyof Hidden; readonly rows
       onClick={() => (forMe ?? rows[0])?.scrollIntoView({ block: 'center' })}
     >
       {edge === 'above' ? <UpIcon /> : <DownIcon />}
-      {rows.length} unread <span class="vh">{edge}</span>
+      {rows.length} unread <span class="visually-hidden">{edge}</span>
     </button>
   );
 }
