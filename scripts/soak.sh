@@ -143,7 +143,7 @@ soak_delivery() {
 }
 soak_fuzz() {
   build_targets fuzz parsers_fuzz
-  python3 tests/fuzz/fuzz.py "${1:-60}" "${@:2}"
+  python3 -B tests/fuzz/fuzz.py "${1:-60}" "${@:2}"
 }
 
 # ---- The lab

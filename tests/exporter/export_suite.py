@@ -60,16 +60,12 @@ class Contents(ExportTest):
         self.chat = SampleChat(self.start_node())
         self.ids = self.chat.ids
         # Existing accounts join a default room in the background.
-        wait_until(
-            lambda: len(
-                self.chat.cluster.call("RoomService/ListMembers", self.chat.tokens["ann"], roomId=self.ids["kitchen"])[
-                    "members"
-                ]
-            )
-            == 3,
-            "the new account has joined",
-        )
+        wait_until(lambda: len(self.members_of("kitchen")) == 3, "the new account has joined")
         self.summary = self.export()
+
+    def members_of(self, room):
+        response = self.chat.cluster.call("RoomService/ListMembers", self.chat.tokens["ann"], roomId=self.ids[room])
+        return response["members"]
 
     def file(self, name, extension, media_type):
         return {
@@ -80,21 +76,8 @@ class Contents(ExportTest):
             "path": f"files/{self.ids[name]}{extension}",
         }
 
-    def test_records_describe_the_chat(self):
+    def test_records_describe_the_people(self):
         ids = self.ids
-
-        def member(person, **keys):
-            return {"personId": ids[person], **keys}
-
-        def message(label, conversation, author, text, **keys):
-            return {
-                "id": ids[label],
-                "conversationId": ids[conversation],
-                "authorId": ids[author],
-                "text": text,
-                **keys,
-            }
-
         self.assertEqual(
             without_times(self.records("people")),
             [
@@ -113,6 +96,12 @@ class Contents(ExportTest):
                 {"id": ids["bot"], "name": "ci-bot", "status": "active", "bot": True},
             ],
         )
+
+    def test_records_describe_the_conversations(self):
+        ids = self.ids
+
+        def member(person, **keys):
+            return {"personId": ids[person], **keys}
 
         conversations = self.records("conversations")
         visible_after = conversations[2]["members"][1]["visibleAfter"]
@@ -149,6 +138,18 @@ class Contents(ExportTest):
                 {"id": ids["ann and dee"], "kind": "direct", "members": [member("ann"), member("dee")]},
             ],
         )
+
+    def test_records_describe_the_messages(self):
+        ids = self.ids
+
+        def message(label, conversation, author, text, **keys):
+            return {
+                "id": ids[label],
+                "conversationId": ids[conversation],
+                "authorId": ids[author],
+                "text": text,
+                **keys,
+            }
 
         plan = self.file("Küche: plan?.PDF", ".PDF", "application/pdf")
         self.assertEqual(
@@ -190,10 +191,13 @@ class Contents(ExportTest):
             ],
         )
 
+    def test_records_have_the_times_that_the_api_reports(self):
+        ids = self.ids
         exported = self.records("messages")[0]
-        shown = self.chat.cluster.call("MessageService/GetMessage", self.chat.tokens["ann"], messageId=ids["question"])[
-            "message"
-        ]
+        response = self.chat.cluster.call(
+            "MessageService/GetMessage", self.chat.tokens["ann"], messageId=ids["question"]
+        )
+        shown = response["message"]
         for actual, expected in (
             (exported["sentAt"], shown["sentAt"]),
             (exported["editedAt"], shown["details"]["editedAt"]),
