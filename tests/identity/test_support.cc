@@ -17,7 +17,7 @@ using parley::testing::number_from_environment;
 
 std::string padded_bytes(const BIGNUM* number, int size_bytes) {
   std::string bytes(static_cast<std::size_t>(size_bytes), '\0');
-  tls::ensure_openssl(BN_bn2binpad(number, writable(bytes), size_bytes) == size_bytes);
+  tls::ensure_openssl(BN_bn2binpad(number, base::writable_unsigned_bytes(bytes), size_bytes) == size_bytes);
   return bytes;
 }
 
@@ -49,7 +49,8 @@ std::string TestKey::cose() const {
   if (algorithm_ == "EdDSA") {
     std::size_t size_bytes = 32;
     std::string x(size_bytes, '\0');
-    tls::ensure_openssl(EVP_PKEY_get_raw_public_key(key_.get(), writable(x), &size_bytes) == 1);
+    tls::ensure_openssl(
+        EVP_PKEY_get_raw_public_key(key_.get(), base::writable_unsigned_bytes(x), &size_bytes) == 1);
     return unhex("a401010327200621") + cbor_bytes(x);  // {1: 1, 3: -8, -1: 6, -2: x}
   }
   // {1: 3, 3: -257, -1: n, -2: 65537}
@@ -77,7 +78,7 @@ std::string TestKey::sign(std::string_view message) const {
   }
   auto size_bytes = static_cast<std::size_t>(EVP_PKEY_get_size(key_.get()));
   std::string signature(size_bytes, '\0');
-  tls::ensure_openssl(EVP_DigestSign(context.get(), writable(signature), &size_bytes,
+  tls::ensure_openssl(EVP_DigestSign(context.get(), base::writable_unsigned_bytes(signature), &size_bytes,
                                      base::unsigned_bytes(message), message.size()) == 1);
   return signature.substr(0, size_bytes);
 }
