@@ -92,7 +92,7 @@ TEST(ReleasedNames, OfRankedCampaignMethodsStillWork) {
   RankedCampaign campaign(1, 1'000'000);
   campaign.begin(core, member(2), {}, 0);
   campaign.give_way(0);
-  EXPECT_FALSE(campaign.take_turn(core, 100'000)) << "the attempt was postponed by a fifth of the timeout";
+  EXPECT_GE(campaign.due_us(), 200'000) << "the attempt is postponed by a fifth of the timeout";
   EXPECT_TRUE(campaign.take_turn(core, 2'000'000));
 }
 
