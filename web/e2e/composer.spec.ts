@@ -68,7 +68,7 @@ test('the composer helps with code, tables, emoji, rooms and mentions', async ({
     await composer.fill(`@all @${cat.name} @no-such-name \`@code\` hello`);
     await expect(warning.locator('p')).toHaveText([
       `@${cat.name} isn't in this room and won't be notified. Add them`,
-      "Nobody is called @no-such-name, so that won't notify anyone.",
+      "No account is named @no-such-name, so the mention won't notify anyone.",
       /^@all won't notify anyone/,
     ]);
     await warning.getByRole('button', { name: 'Add them' }).click();
@@ -143,7 +143,7 @@ test('a half-typed mention is not looked up while the members are still loading'
 
   await expect(page.getByRole('option', { name: ann.name })).toBeVisible();
   await expect(page.locator('.mention-warning')).toHaveText(
-    "Nobody is called @no-such-name, so that won't notify anyone.",
+    "No account is named @no-such-name, so the mention won't notify anyone.",
   );
   expect(namesLookedUp).toContain('no-such-name');
   expect(namesLookedUp).not.toContain('ann');

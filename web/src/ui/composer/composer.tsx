@@ -166,7 +166,7 @@ function TextBox(props: TextBoxProps) {
       aria-label={inThread ? 'Reply in thread' : `Message to ${title}`}
       aria-describedby={props.describedBy}
       aria-invalid={composer.isTooLong}
-      placeholder={isOnline ? invitation : 'You can keep writing. Messages will be sent later.'}
+      placeholder={isOnline ? invitation : 'You can keep writing'}
       onKeyDown={keyHandlerFor(props, composer)}
       onInput={inputHandlerFor(composer)}
       onPaste={pasteAsTable}

@@ -102,12 +102,12 @@ export function MentionWarning(props: MentionWarningProps) {
     <div class="mention-warning" aria-live="polite">
       {outsiders.length > 0 && <Outsiders {...props} people={outsiders} />}
       {unknownNames.length > 0 && (
-        <p>{`Nobody is called ${listed(unknownNames, 'disjunction')}, so that ${nobody}.`}</p>
+        <p>{`No account is named ${listed(unknownNames, 'disjunction')}, so the mention ${nobody}.`}</p>
       )}
       {isAllRefused && (
         <p>{`@all ${nobody}, because only this room's owners and admins can use it. Try @here instead.`}</p>
       )}
-      {isOverLimit && <p>{`Only the first ${kMostMentions} names in a message notify.`}</p>}
+      {isOverLimit && <p>{`Only the first ${kMostMentions} names in a message count as mentions.`}</p>}
     </div>
   );
 }
