@@ -33,8 +33,8 @@ struct BackupState {
   std::string last_good_location;          // The backup-to setting with which the last good backup was made.
   std::uint32_t running_node = 0;          // 0 if no backup is running.
   std::string last_error;                  // Empty if the last attempt succeeded.
-  std::string warning;            // Minor problems that occurred during the last good backup.
-  bool is_on_local_disk = false;  // `location` is a folder on a disk of the node's own machine.
+  std::string warning;                     // Minor problems that occurred during the last good backup.
+  bool is_on_local_disk = false;           // `location` is a folder on a disk of the node's own machine.
 };
 
 // A rotation of the cluster's CA that has not finished.
