@@ -4,7 +4,7 @@ import { create } from '@bufbuild/protobuf';
 import { Code } from '@connectrpc/connect';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 
-import { MessageChange, WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
+import { MessageChange, MessageSchema, WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
 import { quoteOf } from '../src/model/common/message_versions';
 import { kMaxRememberedChars, kMaxTextChanges, TextChanges } from '../src/model/common/text_changes';
 import type { LiveHit } from '../src/model/contract/common';
@@ -357,3 +357,11 @@ test.each(['conversation', 'thread'])(
     expect(timeline.latestCopy(message)).toBeUndefined();
   },
 );
+
+test.each([
+  ['ASCII text', 'a'.repeat(201), 'a'.repeat(200)],
+  ['characters of three bytes', '語'.repeat(100), '語'.repeat(66)],
+  ['an emoji that crosses the limit', `${'a'.repeat(197)}😀`, 'a'.repeat(197)],
+])('a quote of %s ends where a node would cut it', (_, body, expected) => {
+  expect(quoteOf(create(MessageSchema, { body })).text).toBe(expected);
+});

@@ -12,7 +12,7 @@ import {
 } from '../../gen/parley/v1/api_pb';
 import type { QuotedMessage } from '../contract/messages';
 
-const kQuoteChars = 200;
+const kQuoteBytes = 200; // Matches the limit in the quotes that nodes send.
 const kMaxParticipants = 5; // Matches the limit in the summaries that nodes send.
 
 export const threadIdOf = (message: Message): bigint => message.details?.threadId ?? 0n;
@@ -51,10 +51,11 @@ export function newerCopy(current: Message, copy: Message): Message {
   return thread && thread.lastReplyId > lastReplyIdOf(newer) ? withDetails(newer, { thread }) : newer;
 }
 
+// Returns the quote that a node would send for the message. Its text is the longest prefix of whole characters
+// that fits into `kQuoteBytes` bytes of UTF-8.
 export function quoteOf({ id, sender, senderId, body, sentAt }: Message): Quote {
-  const text = Array.from(body.slice(0, 2 * kQuoteChars))
-    .slice(0, kQuoteChars)
-    .join('');
+  const { read } = new TextEncoder().encodeInto(body, new Uint8Array(kQuoteBytes));
+  const text = body.slice(0, read);
   return create(QuoteSchema, { messageId: id, sender, senderId, text, ...(sentAt && { sentAt }) });
 }
 

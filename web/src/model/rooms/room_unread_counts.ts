@@ -55,6 +55,8 @@ function withMessage(before: RoomMembership, message: Message, account: bigint):
   if (message.details?.threadOnly) return before;
   const seat = { ...before.seat, lastMessage: quoteOf(message) };
   if (message.senderId === account) return { ...before, seat };
+  // From state format 5 on, a node also counts quotes in `mentionCount`. This function need not do so, because
+  // the web app shows that count only with older formats. With newer formats it counts activity items instead.
   const isMention = mentions(message, account);
   seat.unreadCount = Math.min(seat.unreadCount + 1, kMaxCount);
   seat.mentionCount = Math.min(seat.mentionCount + Number(isMention), kMaxCount);
