@@ -134,3 +134,40 @@ test('the theme follows the system until the user chooses one, and the choice pe
   await chat.page.emulateMedia({ colorScheme: 'light' });
   await expect.poll(background).toBe(dark);
 });
+
+test('on a phone, the offline banner leaves the list and the buttons below it uncovered', async ({
+  open,
+  cluster,
+  consoles,
+}) => {
+  const chat = await open({ as: await cluster.admin(), viewport: { width: 360, height: 640 } });
+  await chat.showList();
+  await expect(chat.page.getByRole('button', { name: 'Invite people' }).first()).toBeVisible();
+  consoles.wasOffline = true;
+  await chat.page.context().setOffline(true);
+  await expect(chat.banner).toHaveAttribute('data-connection', 'offline');
+  await expect(async () => {
+    const [list, banner] = [(await chat.list.boundingBox())!, (await chat.banner.boundingBox())!];
+    expect(banner.y).toBeGreaterThanOrEqual(list.y + list.height - 0.5);
+  }).toPass();
+  await expect(chat.banner).toBeInViewport({ ratio: 0.99 });
+});
+
+test("a search result shows a thread's last reply once and in full, although the search pane is narrow", async ({
+  open,
+  person,
+}) => {
+  const [ann, ben] = [await person('ann'), await person('ben')];
+  await ben.setProfile('Ben');
+  const roomId = await ann.makeRoom(ann.name, [ben]);
+  await ben.replyInThread(roomId, await ann.post(roomId, 'Who has the projector?'), 'It is in my office');
+  const { page } = await open({ as: ann, viewport: { width: 1100, height: 800 } });
+  await page.getByRole('button', { name: 'Search messages' }).click();
+  const search = page.getByRole('dialog', { name: 'Search messages' });
+  await search.getByRole('textbox').fill('projector');
+  await page.keyboard.press('Enter');
+  const lastReply = search.locator('.thread-last');
+  await expect(lastReply).toHaveText('Ben: It is in my office');
+  await expect.poll(() => lastReply.evaluate((text) => text.scrollWidth - text.clientWidth)).toBe(0);
+  await expect(search.getByText('It is in my office')).toHaveCount(1);
+});

@@ -1,7 +1,7 @@
-// The banner that reports connection problems. It overlays the content, so the layout does not shift. Its
-// text is in an ARIA live region, whose changes screen readers announce. That region exists even while there
-// is no problem, so that the first text counts as a change. The number of waiting messages is outside the
-// region, so that a new number does not cause another announcement.
+// The banner that reports connection problems. It overlays the conversation, so the messages do not shift.
+// Its text is in an ARIA live region, whose changes screen readers announce. That region exists even while
+// there is no problem, so that the first text counts as a change. The number of waiting messages is outside
+// the region, so that a new number does not cause another announcement.
 import { WaitIcon, WarningIcon } from './controls/icons';
 import { useView } from './state/view_state';
 import { bannerText, waitingText } from './text/labels';

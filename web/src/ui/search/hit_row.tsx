@@ -49,6 +49,8 @@ interface HitRowProps {
 export function HitRow({ hit, query = '', isCurrent = false, opened, children }: HitRowProps) {
   const view = useView();
   const { message, peer, before, after } = hit;
+  // If the next message is the last reply in the result's thread, the thread's summary already shows it.
+  const isNextInSummary = after?.messageId === message.thread?.lastReply?.messageId;
   const mark = (text: string) =>
     splitAtMatches(text, query).map((part, at) => (at % 2 ? <mark>{part}</mark> : part));
   return (
@@ -74,7 +76,7 @@ export function HitRow({ hit, query = '', isCurrent = false, opened, children }:
           {...(query !== '' && { markName: mark })}
           {...(query !== '' && !message.hasOnlyFiles && { body: mark(plainText(message.body)) })}
         />
-        <QuotedLine of={after} />
+        {!isNextInSummary && <QuotedLine of={after} />}
       </button>
       {children}
     </li>
