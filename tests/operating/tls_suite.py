@@ -73,6 +73,11 @@ class Tls(ProgramTest):
         self.parley("cluster", "join-tls", f"tls{node}", f"127.0.0.1:{cluster.peer[1]}", code)
         return self.folder / f"tls{node}"
 
+    def curl_web_app(self, cluster: Cluster, *options: str) -> str:
+        """Requests the web app from node 1 over HTTPS, and returns curl's output."""
+        url = f"https://localhost:{cluster.http[1]}/"
+        return self.command("curl", "-sS", "--noproxy", "*", "--cacert", "tls/authority.crt", *options, url)
+
     def test_every_protocol_is_served_through_a_failover(self) -> None:
         cluster = self.cluster(3, tls=True)
         cluster.start()
@@ -88,37 +93,9 @@ class Tls(ProgramTest):
             )
         self.parley(*servers, "--authority", "tls/authority.crt", "login", "ann")
         for options, version in ((["--tlsv1.3"], "2"), (["--tls-max", "1.2"], "2"), (["--http1.1"], "1.1")):
-            self.assertEqual(
-                f"200 {version}",
-                self.command(
-                    "curl",
-                    "-sS",
-                    "--noproxy",
-                    "*",
-                    "--cacert",
-                    "tls/authority.crt",
-                    *options,
-                    "-o",
-                    "page",
-                    "-w",
-                    "%{http_code} %{http_version}",
-                    f"https://localhost:{cluster.http[1]}/",
-                ),
-            )
-        self.assertIn(
-            "--advertise-http https://other.example",
-            self.command(
-                "curl",
-                "-sS",
-                "--noproxy",
-                "*",
-                "--cacert",
-                "tls/authority.crt",
-                "-H",
-                "Host: other.example",
-                f"https://localhost:{cluster.http[1]}/",
-            ),
-        )
+            report = ("-o", "page", "-w", "%{http_code} %{http_version}")
+            self.assertEqual(f"200 {version}", self.curl_web_app(cluster, *options, *report))
+        self.assertIn("--advertise-http https://other.example", self.curl_web_app(cluster, "-H", "Host: other.example"))
         bench = json.loads(
             self.parley("--json", "--timeout", 60, "bench", "watch", "--seconds", 1, "--watchers", 8, "--warmup", 0)
         )

@@ -23,6 +23,13 @@ import type { Team } from '../../src/model/contract/team';
 import { DraftTray } from '../../src/model/files/draft_tray';
 
 const ok: Outcome = { ok: true, value: undefined };
+const wrongPassword: Outcome = {
+  ok: false,
+  unknown: false,
+  reason: 'UNAUTHENTICATED',
+  message: 'Wrong password.',
+  field: 'password',
+};
 const kMinute_ms = 60_000;
 
 export const people: readonly string[] = [
@@ -430,22 +437,10 @@ export class ScriptedApp implements App {
     return Promise.resolve(ok);
   }
   changePassword(): Promise<Outcome> {
-    return Promise.resolve({
-      ok: false,
-      unknown: false,
-      reason: 'UNAUTHENTICATED',
-      message: 'Wrong password.',
-      field: 'password',
-    });
+    return Promise.resolve(wrongPassword);
   }
   deleteAccount(): Promise<Outcome> {
-    return Promise.resolve({
-      ok: false,
-      unknown: false,
-      reason: 'UNAUTHENTICATED',
-      message: 'Wrong password.',
-      field: 'password',
-    });
+    return Promise.resolve(wrongPassword);
   }
   searchPeople(typed: string): PeopleSearch {
     const search = {
