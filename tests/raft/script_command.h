@@ -30,7 +30,7 @@ struct Command {
 [[nodiscard]] std::vector<Member> parse_members(const std::string& text);
 // Parses the options `voters`, `learners` and `auto`.
 [[nodiscard]] Configuration parse_configuration(const Command& command);
-// Returns `flow`, with each field replaced for which the command has an option of the same name.
+// Returns a copy of `flow` in which the command's options override the fields with the same names.
 [[nodiscard]] FlowConfig parse_flow(const Command& command, FlowConfig flow);
 
 }  // namespace parley::raft::testing

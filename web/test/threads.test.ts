@@ -94,8 +94,8 @@ test('a long thread opens at its first message or at a mention, which leaves the
   await until(() => !chat.stored.unreadItems.includes(ids[50]!));
   expect(chat.team.activity.unreadReplies(threadId)).toBe(100);
   // A jump from Activity marks the thread as read up to the jump's target, but only if all earlier unread
-  // replies are on screen. That was not so above. This jump goes to the second reply, so of the four replies
-  // on screen, the first two are marked as read.
+  // replies are on screen. The previous jump left earlier replies off screen, so the count stayed at 100.
+  // The next jump goes to the second reply and shows the first four, so it marks two replies as read.
   (await open(ids[1]!)).markSeen(ids.slice(0, 4));
   await until(() => chat.team.activity.unreadReplies(threadId) === 98);
 });

@@ -30,7 +30,7 @@ class BackupStream final : public node::BackupSink {
   }
   [[nodiscard]] bool is_backlogged() override { return stream_->waiting_messages() >= kMaxQueuedPieces; }
   [[nodiscard]] bool on_piece(std::string bytes, base::Position position, bool is_stale) override {
-    // With an empty piece, the node only checks whether the client is still waiting for the backup.
+    // The node passes empty `bytes` to ask whether the client is still connected. Nothing is sent then.
     if (bytes.empty()) {
       return *is_open_;
     }
