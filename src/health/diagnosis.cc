@@ -183,16 +183,22 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
         "has its data, start it at another address with parley setup --address",
         node.id);
   }
+  // A node aborts if the majority was started from old copies of its data. The other nodes cannot distinguish
+  // that from any other stop, so the warning is always included.
+  constexpr const char* kStartAndReadLog =
+      "start it; if its log says \"do not wipe this node\", do not wipe, replace or remove it, because it "
+      "may "
+      "have the only copy of some messages (see the manual's page \"Troubleshoot\")";
   if (is_ca_rotating) {
     return fmt::format(
-        "start it; if its machine is lost, run parley cluster remove {}, because the CA rotation waits for "
-        "every member, and no new machine can join until the rotation has finished",
-        node.id);
+        "{}; if its machine is lost, run parley cluster remove {}, because the CA rotation waits for every "
+        "member, and no new machine can join until the rotation has finished",
+        kStartAndReadLog, node.id);
   }
   return fmt::format(
-      "start it; if its machine is lost, run parley cluster replace {0} (unless you already have), and then "
-      "give its id to a new machine, for example with parley cluster invite --id {0}",
-      node.id);
+      "{0}; if its machine is lost, run parley cluster replace {1} (unless you already have), and then give "
+      "its id to a new machine, for example with parley cluster invite --id {1}",
+      kStartAndReadLog, node.id);
 }
 
 struct NodeCheck {

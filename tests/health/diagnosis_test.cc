@@ -40,6 +40,19 @@ TEST(Diagnosis, SuggestsReplacingNodeOnlyIfMajorityIsReachable) {
   EXPECT_FALSE(proposes_replace(false));
 }
 
+// If a majority restarts from old copies of its data, the node with the newer data aborts. To the other
+// nodes, that node looks like any other stopped node.
+TEST(Diagnosis, WarnsThatAStoppedNodeMayHaveTheOnlyCopyBeforeSuggestingToGiveItUp) {
+  const std::vector<NodeObservation> nodes = {{.id = 1, .report = NodeReport()},
+                                              {.id = 2, .report = NodeReport()},
+                                              {.id = 3, .closed_ports = {"--peer 192.0.2.3:7701"}}};
+  for (const bool is_ca_rotating : {false, true}) {
+    const std::string remedy = diagnose(nodes, true, {}, is_ca_rotating).at(1).remedy;
+    EXPECT_THAT(remedy.substr(0, remedy.find("parley cluster")),
+                AllOf(HasSubstr("its log"), HasSubstr("do not wipe, replace or remove")));
+  }
+}
+
 TEST(Diagnosis, ReportsEachProblemWithItsNode) {
   EXPECT_EQ(
       problems_with({.free_bytes = 2e9, .mean_sync_s = 0.01, .clock_ahead_s = 4, .certificate_left_s = 2e6}),
