@@ -52,10 +52,14 @@ for (const viewport of [
       await route.continue().catch(() => undefined); // The web app may have abandoned this attempt meanwhile.
     });
     await chat.send('to a slow node');
-    await expect(chat.page.getByText('Not sent yet')).toBeVisible();
+    const note = chat.page.getByText('Not sent yet');
+    await expect(note).toBeVisible();
+    const noteBox = (await note.boundingBox())!;
+    const composerBox = (await chat.page.locator('.composer-box').boundingBox())!;
+    expect(composerBox.y - noteBox.y - noteBox.height, 'the gap below the note').toBeGreaterThanOrEqual(6);
     answer();
     await chat.expectCommitted('to a slow node');
-    await expect(chat.page.getByText('Not sent yet')).toHaveCount(0);
+    await expect(note).toHaveCount(0);
     const seen = await heights();
     expect(Object.keys(seen)).toEqual(expect.arrayContaining([...bodies, 'to a slow node']));
     expect(Object.entries(seen).filter(([, of]) => of.length !== 1)).toEqual([]);
