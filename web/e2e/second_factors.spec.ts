@@ -103,6 +103,32 @@ test('codes from an authenticator app and recovery codes work once across all no
   });
 });
 
+test('the browser warns before leaving the page while new recovery codes are shown', async ({
+  open,
+  person,
+}) => {
+  const chat = await open({ as: await person('ann') });
+  const { page } = chat;
+  const prompts: string[] = [];
+  page.on('dialog', (dialog) => {
+    prompts.push(dialog.type());
+    void dialog.dismiss();
+  });
+  await press(await chat.openSettings(), 'Set up authenticator app');
+  await verify(page, totpCode(await scanQrCode(page)));
+  await expect(codeList(page)).toHaveCount(10);
+  // page.reload() would wait for a navigation that the dismissed prompt cancels.
+  await page.evaluate(() => location.reload());
+  await expect.poll(() => prompts).toEqual(['beforeunload']);
+
+  // Neither the download nor a reload after the user has saved the codes causes another prompt.
+  await Promise.all([page.waitForEvent('download'), page.getByRole('link', { name: 'Download' }).click()]);
+  await saveRecoveryCodes(page);
+  await expect(codeList(page)).toHaveCount(0);
+  await page.reload();
+  expect(prompts).toEqual(['beforeunload']);
+});
+
 test('a passkey is added, used and removed', async ({ open, person }) => {
   const ann = await person('ann');
   const chat = await open({ as: ann, host: 'localhost' });

@@ -1,5 +1,5 @@
 // Shows new recovery codes, which the cluster returns only once.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { copyText } from '../controls/clipboard';
 import { useKeepDialogOpen } from '../controls/dialog';
 import { ErrorNotice, SmallButton } from '../controls/form_controls';
@@ -19,6 +19,12 @@ export function RecoveryCodes({
       "Save your codes first, because they can't be shown again. Then choose “I've saved my codes”.",
     ),
   );
+  // Make the browser warn the user before a reload or closing the tab loses the codes.
+  useLayoutEffect(() => {
+    const warn = (event: BeforeUnloadEvent): void => event.preventDefault();
+    window.addEventListener('beforeunload', warn);
+    return () => window.removeEventListener('beforeunload', warn);
+  }, []);
   const download = useRef<HTMLAnchorElement>(null);
   useEffect(() => download.current?.focus(), []);
   const lines = codes.join('\n');
