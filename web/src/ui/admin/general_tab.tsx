@@ -70,8 +70,8 @@ function DefaultRooms({ admin }: { readonly admin: Admin }) {
     <section class="section">
       <h3>Default rooms</h3>
       <p>
-        When you check a public room, everyone joins it at once, and so does everyone who creates an account
-        later. People can still leave it.
+        When you check a public room, everyone joins it within moments, and so does everyone who creates an
+        account later. Bots and disabled accounts are skipped. People can still leave the room.
       </p>
       <ErrorNotice text={all?.ok === false ? all.message : problem} />
       {all?.ok && open.length === 0 && <p>There are no public rooms yet.</p>}
