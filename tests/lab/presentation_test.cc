@@ -126,6 +126,26 @@ TEST(EventSelection, KeepsTheFirstAndLastOfManyRepetitionsAndCountsTheRest) {
               AllOf(HasSubstr("58 repeated messages"), HasSubstr("burst"), Not(HasSubstr("Heartbeat"))));
 }
 
+TEST(EventSelection, ShowsAScheduledReadThatBeginsInTheEpilogue) {
+  // The read waits behind a send that cannot reach any server, so it begins only after the last step.
+  const Schedule schedule = {.steps = {{CutStep{{User::alice}}},
+                                       {SendStep{User::alice, "hi"}, Duration(0)},
+                                       {ReadStep{User::alice}, Duration(0)}}};
+  const RunRecord record = record_run(*find_protocol("raft"), schedule);
+  const std::vector<Visibility> visibility = select_events(record);
+
+  std::vector<User> drawn_requests_in_epilogue;
+  for (std::size_t index = 0; index < record.events.size(); ++index) {
+    const auto* invocation = std::get_if<Invocation>(&record.events[index].what);
+    if (invocation != nullptr && record.events[index].step == schedule.steps.size() &&
+        visibility[index] == Visibility::drawn) {
+      drawn_requests_in_epilogue.push_back(invocation->user);
+    }
+  }
+  // Alice's read is drawn, and Bob's final reads are not.
+  EXPECT_THAT(drawn_requests_in_epilogue, ElementsAre(User::alice));
+}
+
 TEST(DiagramLayout, AMessageThatOvertakesAnotherArrivesAboveIt) {
   std::vector events{message_at(0, kOne, kTwo, "Slow"), message_at(1, kThree, kTwo, "Fast")};
   std::get<Transmission>(events[0].what).arrives_at = Duration(9);

@@ -1,5 +1,6 @@
 #include "lab/presentation/event_selection.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <string>
@@ -19,23 +20,23 @@ using Repetitions = std::vector<std::size_t>;
 // differ only in their Raft term then fall into the same group.
 std::string without_term(const std::string& phrase) { return phrase.substr(0, phrase.find(" term ")); }
 
-// Hides most events of the final reads, which the simulator makes in the epilogue after the schedule's last
-// step. Within the epilogue, this function omits the start of each read, every network message after the
-// first read has started, and each read result that has the same user and content as the result before it.
+// Hides most events of the final reads, which the simulator makes at the end of a run, once all other
+// requests have finished. This function omits the start of each final read, every network message after the
+// first of them has started, and each result that has the same content as the result before it.
 void omit_final_reads(const RunRecord& record, std::vector<Visibility>& visibility) {
-  bool have_begun = false;
+  const auto first = std::ranges::find_if(record.events, [](const Event& event) {
+    const auto* invocation = std::get_if<Invocation>(&event.what);
+    return invocation != nullptr && invocation->is_final_read;
+  });
   const Completion* previous = nullptr;
-  for (std::size_t index = 0; index < record.events.size(); ++index) {
+  for (auto index = static_cast<std::size_t>(first - record.events.begin()); index < record.events.size();
+       ++index) {
     const Event& event = record.events[index];
-    if (event.step + 1 < record.steps.size()) {
-      continue;
-    }
-    bool is_omitted = have_begun && std::holds_alternative<Transmission>(event.what);
-    if (const auto* invocation = std::get_if<Invocation>(&event.what); invocation && !invocation->sent_text) {
-      have_begun = is_omitted = true;
-    } else if (const auto* read = std::get_if<Completion>(&event.what); read && !read->sent_text) {
-      is_omitted = previous != nullptr && previous->user == read->user &&
-                   previous->succeeded == read->succeeded && previous->listed == read->listed;
+    bool is_omitted =
+        std::holds_alternative<Transmission>(event.what) || std::holds_alternative<Invocation>(event.what);
+    if (const auto* read = std::get_if<Completion>(&event.what)) {
+      is_omitted =
+          previous != nullptr && previous->succeeded == read->succeeded && previous->listed == read->listed;
       previous = read;
     }
     if (is_omitted) {

@@ -33,7 +33,7 @@ enum class Visibility : std::uint8_t {
   // - the start of each final read, which is a read that the simulator makes at the end of a run (see
   //   RunRecord::steps);
   // - all network messages after the first final read has started;
-  // - the result of a final read, if the previous final read had the same user and the same result.
+  // - the result of a final read, if the previous final read had the same result.
   omitted
 };
 

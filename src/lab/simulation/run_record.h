@@ -34,6 +34,7 @@ struct StoreChange {
 struct Invocation {
   User user = User::alice;
   std::optional<std::string> sent_text;  // Empty for a read.
+  bool is_final_read = false;            // True for a read that the simulator makes to check the outcome.
 };
 // A client has finished a request.
 struct Completion {

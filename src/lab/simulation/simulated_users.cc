@@ -75,7 +75,8 @@ void SimulatedUsers::begin_next(UserState& user) {
 void SimulatedUsers::submit(std::size_t index) {
   Operation& operation = operations_[index];
   operation.began_at = next_position_++;
-  recorder_.add(Invocation{.user = operation.user, .sent_text = operation.sent_text});
+  recorder_.add(Invocation{
+      .user = operation.user, .sent_text = operation.sent_text, .is_final_read = operation.is_final_read});
   state_of(operation.user)
       .client->submit(request_for(operation),
                       [this, index](const std::optional<Response>& response) { complete(index, response); });
