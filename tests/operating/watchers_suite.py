@@ -1,6 +1,9 @@
 """Tests many watches on one node. `./dev soak watchers` measures the same at full size."""
+import contextlib
+import os
 import resource
 import socket
+import time
 import unittest
 from collections.abc import Callable
 
@@ -8,11 +11,17 @@ from fixtures import BUILD, TIMEOUT_S, Cost, CostCounters, ProgramTest, needs_co
 from room_workload import post, start_with_users
 from watchers.watch_clients import WatchClients, create_rooms
 
-# The budget per watch for one heartbeat interval, including the node's background activity in those two seconds. Ten
-# watches share a connection, so their heartbeats need only 0.1 socket writes per watch. One write per watch would add
-# at least 0.9 socket calls, and so exceed the budget.
-HEARTBEAT_ALLOCATIONS = 8
-HEARTBEAT_SOCKET_CALLS = 0.8
+
+def prevent_preemption_on_wakeup(pid: int) -> None:
+    """Makes each thread of a process keep running when it wakes another thread of that process.
+
+    The threads then share one core under the SCHED_BATCH policy, with which a thread that wakes up waits for its turn.
+    """
+    one_core = {min(os.sched_getaffinity(pid))}
+    for thread in map(int, os.listdir(f"/proc/{pid}/task")):
+        with contextlib.suppress(ProcessLookupError):  # The thread has ended since it was listed.
+            os.sched_setaffinity(thread, one_core)
+            os.sched_setscheduler(thread, os.SCHED_BATCH, os.sched_param(0))
 
 
 class Watchers(ProgramTest):
@@ -74,15 +83,17 @@ class Watchers(ProgramTest):
             delivery = min(
                 cost_per_watch(lambda: (clients.send(members[0].destination, 1), clients.wait())) for _ in range(10)
             )
-        with WatchClients(cluster, 1, connections=len(members) // 10) as clients:
-            clients.open(members)
-            # If the network thread wakes up while the watch thread has queued only some of a connection's
-            # heartbeats, those heartbeats take several writes. A busy machine makes this frequent for a few seconds.
-            # So measure up to ten heartbeat intervals, and stop at the first one that is within the budget.
-            for _ in range(10):
-                heartbeat = cost_per_watch(lambda: clients.wait(heartbeats=len(members)))
-                if heartbeat.allocations < HEARTBEAT_ALLOCATIONS and heartbeat.socket_calls < HEARTBEAT_SOCKET_CALLS:
-                    break
+        # The node's watch thread queues heartbeats one by one, and its network thread writes whatever is queued when it
+        # runs. If the network thread ran after each heartbeat, the count of writes would measure the scheduler.
+        prevent_preemption_on_wakeup(cluster.running[1].pid)
+        connections = len(members) // 10
+        with WatchClients(cluster, 1, connections) as clients:
+            # Open one watch on each connection at a time. The pause exceeds one tick of the node's HeartbeatSchedule,
+            # so a connection's heartbeats are due together only if the node groups them.
+            for first in range(0, len(members), connections):
+                clients.open(members[first : first + connections])
+                time.sleep(0.03)
+            heartbeat = min(cost_per_watch(lambda: clients.wait(heartbeats=len(members))) for _ in range(2))
         print(
             "allocations and socket calls per watch: opening {:.1f}, {:.1f}; one event {:.1f}, {:.1f}; "
             "one heartbeat with ten watches on a connection {:.1f}, {:.2f}".format(
@@ -94,8 +105,11 @@ class Watchers(ProgramTest):
         self.assertLess(delivery.allocations, 5.5)
         self.assertLess(delivery.socket_calls, 1.3)
         self.assertGreaterEqual(delivery.socket_calls, 1)
-        self.assertLess(heartbeat.allocations, HEARTBEAT_ALLOCATIONS)
-        self.assertLess(heartbeat.socket_calls, HEARTBEAT_SOCKET_CALLS)
+        # The figures in `heartbeat` include the node's background activity during one interval of two seconds.
+        self.assertLess(heartbeat.allocations, 8)
+        self.assertLess(heartbeat.socket_calls, 0.8)
+        # Ten watches share a connection, so their heartbeats need 0.1 writes per watch. An HTTP/2 PING can add 0.1.
+        self.assertAlmostEqual(heartbeat.socket_writes, 0.15, delta=0.1)
 
 
 if __name__ == "__main__":

@@ -115,11 +115,13 @@ ssize_t sendmsg(int socket, const msghdr* message, int flags) {
   static auto* const real = next_symbol<ssize_t(int, const msghdr*, int)>("sendmsg");
   count_peer_frames(socket, *message->msg_iov);
   ++counters().socket_calls;
+  ++counters().socket_writes;
   return real(socket, message, flags);
 }
 ssize_t send(int socket, const void* bytes, std::size_t size, int flags) {
   static auto* const real = next_symbol<ssize_t(int, const void*, std::size_t, int)>("send");
   ++counters().socket_calls;
+  ++counters().socket_writes;
   return real(socket, bytes, size, flags);
 }
 ssize_t recvmsg(int socket, msghdr* message, int flags) {

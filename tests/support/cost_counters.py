@@ -18,6 +18,7 @@ class Cost(NamedTuple):
     write_backs: float
     folder_syncs: float
     metadata_calls: float
+    socket_writes: float
 
 
 def counting_library(build: Path) -> Path:

@@ -27,7 +27,7 @@
 
 namespace parley::testing {
 
-// The counters of CostCounters except `write_backs`, as totals or as averages.
+// The counters of CostCounters except `write_backs` and `socket_writes`, as totals or as averages.
 struct Cost {
   double allocations = 0;
   double socket_calls = 0;
