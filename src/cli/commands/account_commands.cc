@@ -5,6 +5,7 @@
 #include <chrono>
 #include <memory>
 #include <tuple>
+#include <utility>
 
 #include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
@@ -21,6 +22,27 @@ namespace {
 //   file. The Progress is then destroyed last, so a signal cannot end the process and leave that file behind.
 // - It saves the profile before it prints its result, because printing can block or fail if the output has no
 //   reader.
+
+// Shows a status line, reserves the profile file and calls `write(progress, file)`. If the file cannot be
+// reserved, returns the error without calling `write`. The status line has ended when this function returns.
+template <class Write>
+base::Result<void> with_profile_file(const CliContext& context, std::string status, const Write& write) {
+  Progress progress(std::move(status));
+  auto file = context.reserve_profile_file();
+  if (!file) {
+    return std::unexpected(file.error());
+  }
+  write(progress, *file);
+  return {};
+}
+
+// Call before asking for a password, so that the user does not type one for a command that must fail.
+base::Result<void> check_name_and_profile(const CliContext& context, const std::string& name) {
+  if (const auto valid = check_name(name); !valid) {
+    return std::unexpected(valid.error());
+  }
+  return context.check_profile_writable();
+}
 
 // Saves the new session in the profile if `outcome` says that the registration or login succeeded. Otherwise
 // does nothing.
@@ -67,11 +89,8 @@ auto with_password_fallback(const Password& password, const std::string& request
 
 ExitCode register_account(CliContext& context, const std::string& name, const std::string& invitation,
                           const std::string& request_id) {
-  if (const auto valid = check_name(name); !valid) {
-    return context.fail(valid.error());
-  }
-  if (const auto writable = context.check_profile_writable(); !writable) {
-    return context.fail(writable.error());
+  if (const auto checked = check_name_and_profile(context, name); !checked) {
+    return context.fail(checked.error());
   }
   const auto password = read_new_password(context.password_source(), "New password: ");
   if (!password) {
@@ -84,17 +103,14 @@ ExitCode register_account(CliContext& context, const std::string& name, const st
   request.set_request_id(request_id);
   client::WriteOutcome<v1::CreateAccountResponse> outcome;
   base::Result<void> saved;
-  {
-    Progress progress("registering");
-    auto profile_file = context.reserve_profile_file();
-    if (!profile_file) {
-      progress.end();
-      return context.fail(profile_file.error());
-    }
+  const auto reserved = with_profile_file(context, "registering", [&](Progress& progress, auto& file) {
     auto call = context.call_options(progress);
     call.previously_unknown = !request_id.empty();
     outcome = context.client().create_account(request, call);
-    saved = save_login_if_done(context, *profile_file, outcome);
+    saved = save_login_if_done(context, file, outcome);
+  });
+  if (!reserved) {
+    return context.fail(reserved.error());
   }
   if (auto* const unknown = std::get_if<client::Unknown>(&outcome);
       unknown != nullptr && unknown->error.reason == "REQUEST_ID_REUSED") {
@@ -144,11 +160,8 @@ const v1::PendingLogin* pending_login_of(const client::WriteOutcome<v1::LogInRes
 }
 
 ExitCode log_in_with_password(CliContext& context, const std::string& name) {
-  if (const auto valid = check_name(name); !valid) {
-    return context.fail(valid.error());
-  }
-  if (const auto writable = context.check_profile_writable(); !writable) {
-    return context.fail(writable.error());
+  if (const auto checked = check_name_and_profile(context, name); !checked) {
+    return context.fail(checked.error());
   }
   const auto password = read_password(context.password_source(), "Password: ");
   if (!password) {
@@ -159,20 +172,17 @@ ExitCode log_in_with_password(CliContext& context, const std::string& name) {
   request.set_name(name);
   client::WriteOutcome<v1::LogInResponse> outcome;
   base::Result<void> saved;
-  {
-    Progress progress("logging in");
-    auto profile_file = context.reserve_profile_file();
-    if (!profile_file) {
-      progress.end();
-      return context.fail(profile_file.error());
-    }
+  const auto reserved = with_profile_file(context, "logging in", [&](Progress& progress, auto& file) {
     outcome = with_password_fallback(*password, {}, [&](const std::string& text) {
       request.set_password(text);
       return context.client().log_in(request, context.call_options(progress));
     });
     if (pending_login_of(outcome) == nullptr) {
-      saved = save_login_if_done(context, *profile_file, outcome);
+      saved = save_login_if_done(context, file, outcome);
     }
+  });
+  if (!reserved) {
+    return context.fail(reserved.error());
   }
   if (const v1::PendingLogin* const pending = pending_login_of(outcome)) {
     return finish_login(context, complete_pending_login(context, *pending));
@@ -249,19 +259,16 @@ ExitCode log_out(CliContext& context, const std::string& request_id) {
   request.set_request_id(request_id);
   client::WriteOutcome<v1::LogOutResponse> outcome;
   base::Result<void> saved;
-  {
-    Progress progress("logging out");
-    auto profile_file = context.reserve_profile_file();
-    if (!profile_file) {
-      progress.end();
-      return context.fail(profile_file.error());
-    }
+  const auto reserved = with_profile_file(context, "logging out", [&](Progress& progress, auto& file) {
     auto call = context.call_options(progress);
     call.previously_unknown = !request_id.empty();
     outcome = context.client().log_out(request, call);
     if (has_session_ended(outcome)) {
-      saved = context.clear_login(*profile_file);
+      saved = context.clear_login(file);
     }
+  });
+  if (!reserved) {
+    return context.fail(reserved.error());
   }
   const ExitCode code =
       context.finish_write(outcome, [](const v1::LogOutResponse&) { print_line("logged out"); });
@@ -335,22 +342,20 @@ ExitCode delete_account(CliContext& context, const std::string& request_id) {
   request.set_request_id(request_id);
   client::WriteOutcome<v1::DeleteAccountResponse> outcome;
   base::Result<void> saved;
-  {
-    Progress progress("deleting the account");
-    auto profile_file = context.reserve_profile_file();
-    if (!profile_file) {
-      progress.end();
-      return context.fail(profile_file.error());
-    }
-    auto call = context.call_options(progress);
-    call.previously_unknown = !request_id.empty();
-    outcome = with_password_fallback(*password, request_id, [&](const std::string& text) {
-      request.set_password(text);
-      return context.client().delete_account(request, call);
-    });
-    if (std::holds_alternative<client::Done<v1::DeleteAccountResponse>>(outcome)) {
-      saved = context.clear_login(*profile_file);
-    }
+  const auto reserved =
+      with_profile_file(context, "deleting the account", [&](Progress& progress, auto& file) {
+        auto call = context.call_options(progress);
+        call.previously_unknown = !request_id.empty();
+        outcome = with_password_fallback(*password, request_id, [&](const std::string& text) {
+          request.set_password(text);
+          return context.client().delete_account(request, call);
+        });
+        if (std::holds_alternative<client::Done<v1::DeleteAccountResponse>>(outcome)) {
+          saved = context.clear_login(file);
+        }
+      });
+  if (!reserved) {
+    return context.fail(reserved.error());
   }
   const ExitCode code =
       context.finish_write(outcome, [](const v1::DeleteAccountResponse&) { print_line("account deleted"); });
