@@ -46,10 +46,7 @@ class FaultyFileSystem::Handle final : public RandomAccessFile {
 
   DiskResult<std::string> read_at(std::uint64_t offset_bytes, std::size_t size_bytes) override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (generation_ != disk_.generation_) {
-      return failed("read", path_, EBADF);
-    }
-    if (const auto error = disk_.begin_operation()) {
+    if (const auto error = begin_operation()) {
       return failed("read", path_, *error);
     }
     const std::string& content = disk_.inodes_.at(inode_).cached;
@@ -61,10 +58,7 @@ class FaultyFileSystem::Handle final : public RandomAccessFile {
 
   DiskResult<std::size_t> read_into(std::uint64_t offset_bytes, std::span<char> to) override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (generation_ != disk_.generation_) {
-      return failed("read", path_, EBADF);
-    }
-    if (const auto error = disk_.begin_operation()) {
+    if (const auto error = begin_operation()) {
       return failed("read", path_, *error);
     }
     const std::string& content = disk_.inodes_.at(inode_).cached;
@@ -76,10 +70,7 @@ class FaultyFileSystem::Handle final : public RandomAccessFile {
 
   DiskResult<void> truncate(std::uint64_t size_bytes) override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (generation_ != disk_.generation_) {
-      return failed("truncate", path_, EBADF);
-    }
-    if (const auto error = disk_.begin_operation()) {
+    if (const auto error = begin_operation()) {
       return failed("truncate", path_, *error);
     }
     Inode& inode = disk_.inodes_.at(inode_);
@@ -99,10 +90,7 @@ class FaultyFileSystem::Handle final : public RandomAccessFile {
 
   DiskResult<std::uint64_t> size_bytes() override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (generation_ != disk_.generation_) {
-      return failed("stat", path_, EBADF);
-    }
-    if (const auto error = disk_.begin_operation()) {
+    if (const auto error = begin_operation()) {
       return failed("stat", path_, *error);
     }
     return disk_.inodes_.at(inode_).cached.size();
@@ -149,6 +137,15 @@ class FaultyFileSystem::Handle final : public RandomAccessFile {
   }
 
  private:
+  // Returns the errno value with which the operation must fail, if any. The caller must hold the disk's
+  // mutex.
+  std::optional<int> begin_operation() {
+    if (generation_ != disk_.generation_) {
+      return EBADF;
+    }
+    return disk_.begin_operation();
+  }
+
   FaultyFileSystem& disk_;
   InodeId inode_;
   std::uint64_t generation_;
