@@ -197,17 +197,10 @@ class ActivityWorkload(RoomWorkload):
         items = sum(self.check_items(model, user) for user in self.users)
         for user, hide in itertools.product(self.users, (False, True)):
             self.check_room_counts(model, user, hide)
-        for room, members in self.members.items():
+        for room in self.members:
             listed = [
                 (int(message["id"]), listed_summary(message["details"].get("thread", {})))
-                for message in self.cluster.pages(
-                    "MessageService/ListMessages",
-                    "messages",
-                    members[0].token,
-                    members[0].node,
-                    conversationId=room,
-                    pageSize=500,
-                )
+                for message in self.list_messages(room)
             ]
             assert listed == [
                 (message.id, expected_summary(model.replies[message.id])) for message in model.by_room[room]

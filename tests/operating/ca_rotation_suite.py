@@ -31,6 +31,18 @@ class CaRotation(RotationTest):
         for file in [*self.folder.glob("n?.log"), *self.folder.glob("n?/**/*")]:
             self.assertFalse(file.is_file() and key_line in file.read_bytes(), file)
 
+    def start_and_interrupt_rotation(self) -> None:
+        """Runs `cluster rotate-ca` at node 1 and terminates it in step 1, which the caller must have blocked."""
+        with subprocess.Popen(
+            [BUILD / "parley", "--timeout", "100", "cluster", "rotate-ca", "--data", self.folder / "n1"],
+            stderr=subprocess.PIPE,
+            text=True,
+        ) as interrupted:
+            self.assertIn("step 1 of 3", interrupted.stderr.readline())
+            interrupted.terminate()
+            self.assertIn("rotate-ca --wait", interrupted.stderr.read())
+        self.assertEqual(interrupted.returncode, 4)
+
     def wait_for_rotation(self, node: int) -> dict:
         return json.loads(
             self.parley("--json", "--timeout", 100, "cluster", "rotate-ca", "--wait", "--data", f"n{node}")
@@ -60,15 +72,7 @@ class CaRotation(RotationTest):
         obstacle = self.folder / "tls3/next-authority.pem"
         # A folder at this path keeps node 3 from storing the new CA, which is the rotation's first step.
         obstacle.mkdir()
-        with subprocess.Popen(
-            [BUILD / "parley", "--timeout", "100", "cluster", "rotate-ca", "--data", self.folder / "n1"],
-            stderr=subprocess.PIPE,
-            text=True,
-        ) as interrupted:
-            self.assertIn("step 1 of 3", interrupted.stderr.readline())
-            interrupted.terminate()
-            self.assertIn("rotate-ca --wait", interrupted.stderr.read())
-        self.assertEqual(interrupted.returncode, 4)
+        self.start_and_interrupt_rotation()
         wait_until(
             lambda: all((self.folder / f"tls{node}/next-authority.pem").exists() for node in (1, 2)),
             "nodes 1 and 2 trust the new CA",
@@ -112,13 +116,7 @@ class CaRotation(RotationTest):
 
         # Removing a node that holds up a rotation needs no further command, because a second rotation follows.
         (self.folder / "tls4/next-authority.pem").mkdir()
-        with subprocess.Popen(
-            [BUILD / "parley", "--timeout", "100", "cluster", "rotate-ca", "--data", self.folder / "n1"],
-            stderr=subprocess.PIPE,
-            text=True,
-        ) as interrupted:
-            self.assertIn("step 1 of 3", interrupted.stderr.readline())
-            interrupted.terminate()
+        self.start_and_interrupt_rotation()
         self.assertIn("is shut out once the CA rotation that is in progress has finished", self.remove_node(4))
 
     def test_remove_offers_the_rotation(self) -> None:

@@ -159,6 +159,8 @@ def sending_in_background(send_one: Callable[[str], Any]) -> Iterator[list[str]]
 class ProgramTest(unittest.TestCase):
     """A test with a temporary folder, in which it can run programs and create clusters."""
 
+    program_timeout_s: float = TIMEOUT_S  # The time limit for each program that run_program() runs.
+
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
@@ -177,7 +179,7 @@ class ProgramTest(unittest.TestCase):
             capture_output=True,
             text=True,
             env=os.environ | {"XDG_CONFIG_HOME": str(self.folder), "HOME": str(self.folder)},
-            timeout=TIMEOUT_S,
+            timeout=self.program_timeout_s,
         )
 
     def checked_output(self, done: subprocess.CompletedProcess[str], code: int | None) -> str:

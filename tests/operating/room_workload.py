@@ -14,7 +14,7 @@ import random
 import sqlite3
 import time
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from fixtures import TIMEOUT_S, Cluster, register, request_id, wait_until, write
@@ -234,23 +234,23 @@ class RoomWorkload:
         for watch in watches:
             watch.cancel()
 
+    def list_messages(self, room: str) -> Iterator[Any]:
+        """Yields all messages of the room, as its first member reads them."""
+        reader = self.members[room][0]
+        yield from self.cluster.pages(
+            "MessageService/ListMessages", "messages", reader.token, reader.node, conversationId=room, pageSize=500
+        )
+
     def check(self) -> str:
         """Checks every room's messages, and every user's events and unread counts. Returns a summary."""
-        for room, members in self.members.items():
+        for room in self.members:
             listed = [
                 (
                     int(message["id"]),
                     message["body"],
                     sum(reaction["count"] for reaction in message["details"]["reactions"]),
                 )
-                for message in self.cluster.pages(
-                    "MessageService/ListMessages",
-                    "messages",
-                    members[0].token,
-                    members[0].node,
-                    conversationId=room,
-                    pageSize=500,
-                )
+                for message in self.list_messages(room)
             ]
             self.messages[room].sort()
             assert listed == [

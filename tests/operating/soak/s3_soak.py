@@ -29,7 +29,6 @@ TOTAL_BYTES = int(sys.argv[1] if sys.argv[1:] else 5_000) * 1_000_000
 FILE_BYTES = min(200_000_000, TOTAL_BYTES // 4)
 # The prefix contains special characters, to check that Parley encodes a signed URL exactly as the S3 server does.
 PREFIX = "Köln chat+1~(a=b)"
-LONG_TIMEOUT_S = 3_600
 
 
 class Relay(socketserver.ThreadingTCPServer):
@@ -71,6 +70,8 @@ class RelayedConnection(socketserver.BaseRequestHandler):
 
 
 class S3Soak(ScheduledBackupTest, SeaweedFsTest):
+    program_timeout_s = 3_600  # The commands transfer gigabytes.
+
     def setUp(self) -> None:
         super().setUp()
         for name in [name for name in os.environ if name.lower().endswith("_proxy") or name.startswith("AWS_")]:
@@ -86,20 +87,6 @@ class S3Soak(ScheduledBackupTest, SeaweedFsTest):
             "s3-endpoint": f"http://127.0.0.1:{self.relay.server_address[1]}",
         }
         self.access = [word for key, value in self.settings.items() for word in (f"--{key}", value)]
-
-    def command(self, *arguments: object, code: int | None = 0, stdin: str = "") -> str:
-        """Like the inherited method, but allows for the time that gigabytes take."""
-        done = subprocess.run(
-            [str(word) for word in arguments],
-            cwd=self.folder,
-            input=stdin,
-            capture_output=True,
-            text=True,
-            env=os.environ | {"XDG_CONFIG_HOME": str(self.folder), "HOME": str(self.folder)},
-            timeout=LONG_TIMEOUT_S,
-        )
-        self.assertIn(code, (None, done.returncode), f"{arguments}\n{done.stdout}{done.stderr}")
-        return done.stdout + (done.stderr if code else "")
 
     def test_everything_against_one_server(self) -> None:
         self.simulate_week()
