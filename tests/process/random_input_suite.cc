@@ -7,12 +7,9 @@
 #include <google/protobuf/stubs/logging.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
-#include <array>
 #include <chrono>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "client/request_id_generator.h"
@@ -21,6 +18,7 @@
 #include "tests/process/support/cluster.h"
 #include "tests/process/support/raw_api.h"
 #include "tests/support/mutator.h"
+#include "tests/support/state_rows.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {
@@ -41,43 +39,6 @@ std::vector<const MethodDescriptor*> all_methods() {
     }
   }
   return methods;
-}
-
-// The columns that a log entry may change even if its command is refused.
-constexpr std::array<std::string_view, 6> kChangedDespiteRefusal = {
-    "state.applied",          // The entry's position.
-    "state.cluster_time_ms",  // The entry's timestamp.
-    "state.wall_unix_ms",     // The entry's timestamp.
-    "state.results",          // The number of stored results, which include refusals.
-    "state.hash",             // Covers the stored results too.
-    "state.hash_position",    // The position that the hash belongs to.
-};
-
-// Returns all rows of the state as sorted text. Leaves out the stored results, and the rows that record
-// failed logins: the `guess` table and the audit rows with action 7 (AuditAction::wrong_password).
-std::vector<std::string> all_rows(SQLite::Database& state) {
-  std::vector<std::string> tables;
-  SQLite::Statement names(
-      state, "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT IN ('result', 'guess')");
-  while (names.executeStep()) {
-    tables.push_back(names.getColumn(0).getString());
-  }
-  std::vector<std::string> rows;
-  for (const auto& table : tables) {
-    SQLite::Statement query(state, "SELECT * FROM " + table + (table == "audit" ? " WHERE action != 7" : ""));
-    while (query.executeStep()) {
-      std::string row = table;
-      for (int i = 0; i < query.getColumnCount(); ++i) {
-        const std::string column = table + "." + query.getColumnName(i);
-        if (std::ranges::find(kChangedDespiteRefusal, column) == kChangedDespiteRefusal.end()) {
-          row += "|" + query.getColumn(i).getString();
-        }
-      }
-      rows.push_back(row);
-    }
-  }
-  std::ranges::sort(rows);
-  return rows;
 }
 
 class RandomInputSuite : public ::testing::TestWithParam<const MethodDescriptor*> {
@@ -137,7 +98,7 @@ class RandomInputSuite : public ::testing::TestWithParam<const MethodDescriptor*
       return api(node).call("GetAccount", user_->token(), request, found).has_value() &&
              state.execAndGet("SELECT count(*) FROM deletion").getInt() == 0;
     }));
-    return all_rows(state);
+    return rows_unaffected_by_refusals(state);
   }
 
   static std::unique_ptr<Cluster> shared_cluster;

@@ -8,15 +8,13 @@
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
-#include <array>
 #include <map>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "tests/service/api.h"
 #include "tests/support/mutator.h"
+#include "tests/support/state_rows.h"
 
 namespace parley::test {
 namespace {
@@ -26,42 +24,9 @@ using google::protobuf::Message;
 constexpr std::uint32_t kSeed = 20'261'120;
 constexpr int kRoundsPerMethod = 60;
 
-// Columns that a log entry can change even if its command is refused.
-constexpr std::array<std::string_view, 6> kAlwaysChangingColumns = {
-    "state.applied",          // The applied position.
-    "state.cluster_time_ms",  // The entry's timestamp.
-    "state.wall_unix_ms",     // The entry's timestamp.
-    "state.results",          // The number of stored results, which include refusals.
-    "state.hash",             // The state hash, which covers the stored results.
-    "state.hash_position",    // The position that the hash refers to.
-};
-
-// Returns all rows as sorted text, except for stored results, failed logins (table `guess`) and the audit
-// entries for wrong passwords (action 7).
-std::vector<std::string> all_rows(const std::string& path) {
-  const SQLite::Database db(path, SQLite::OPEN_READONLY);
-  std::vector<std::string> tables;
-  SQLite::Statement names(
-      db, "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT IN ('result', 'guess')");
-  while (names.executeStep()) {
-    tables.push_back(names.getColumn(0).getString());
-  }
-  std::vector<std::string> rows;
-  for (const auto& table : tables) {
-    SQLite::Statement query(db, "SELECT * FROM " + table + (table == "audit" ? " WHERE action != 7" : ""));
-    while (query.executeStep()) {
-      std::string row = table;
-      for (int i = 0; i < query.getColumnCount(); ++i) {
-        const std::string column = table + "." + query.getColumnName(i);
-        if (std::ranges::find(kAlwaysChangingColumns, column) == kAlwaysChangingColumns.end()) {
-          row += "|" + query.getColumn(i).getString();
-        }
-      }
-      rows.push_back(row);
-    }
-  }
-  std::ranges::sort(rows);
-  return rows;
+std::vector<std::string> rows_of(const LocalNode& node) {
+  return parley::testing::rows_unaffected_by_refusals(
+      SQLite::Database(node.state_path(), SQLite::OPEN_READONLY));
 }
 
 base::Result<std::string> call_any(Api& api, const service::MethodInfo& method, const std::string& bytes,
@@ -218,7 +183,7 @@ TEST_P(RandomInput, RefusedRequestsChangeNothing) {
   auto message_id = api.send(user, user.name, "before").id();
   const Message& prototype = *google::protobuf::MessageFactory::generated_factory()->GetPrototype(type);
   const FieldTexts extra_fields = prepare_extra_fields(api, user, method, prototype);
-  auto rows = all_rows(api.node.state_path());
+  auto rows = rows_of(api.node);
   Counts counts;
   for (int round = 0; round < kRoundsPerMethod; ++round) {
     const std::unique_ptr<Message> message(prototype.New());
@@ -243,7 +208,7 @@ TEST_P(RandomInput, RefusedRequestsChangeNothing) {
     if (!result) {
       ++counts.refused;
       EXPECT_NE(result.error().code, base::Code::internal) << result.error().message;
-      EXPECT_EQ(all_rows(api.node.state_path()), rows) << method.name << " round " << round;
+      EXPECT_EQ(rows_of(api.node), rows) << method.name << " round " << round;
       continue;
     }
     // The mutated request was still valid, so it may have changed the state. If it ended the user's session,
@@ -252,7 +217,7 @@ TEST_P(RandomInput, RefusedRequestsChangeNothing) {
       user = api.create_account("mallory" + std::to_string(round + 1));
       message_id = api.send(user, user.name, "before").id();
     }
-    rows = all_rows(api.node.state_path());
+    rows = rows_of(api.node);
   }
   EXPECT_GE(10 * counts.decoded, 3 * counts.sent) << "too many inputs fail to decode";
   RecordProperty("decoded", counts.decoded);
