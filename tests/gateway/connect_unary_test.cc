@@ -7,6 +7,7 @@
 #include "parley/v1/api.pb.h"
 #include "tests/gateway/gateway_fixture.h"
 #include "tests/gateway/raw_http2.h"
+#include "tests/service/stub_node.h"
 
 namespace parley::test {
 namespace {
@@ -342,26 +343,13 @@ TEST_F(Connect, EveryResponseHasSecurityHeaders) {
 }
 
 // A stub node that implements only status(). It reports no cluster, no majority and a full disk.
-class UnreadyNode : public node::ChatNode {
+class UnreadyNode : public StubNode {
  public:
-  void write(chat::Command, node::Deadline, node::WriteCallback) override {}
-  void read(node::ReadMode, node::Deadline, node::ReadCallback) override {}
-  [[nodiscard]] std::unique_ptr<node::Subscription> watch(const node::WatchStart&,
-                                                          std::shared_ptr<node::WatchSink>) override {
-    return nullptr;
-  }
-  void call_leader(node::CallToLeader, node::ApiCallback) override {}
-  void set_api_handler(std::weak_ptr<node::ApiHandler>) override {}
-  void run_admin_operation(node::AdminOperation, node::Deadline, node::AdminCallback) override {}
-  void back_up(std::shared_ptr<node::BackupSink>) override {}
-  [[nodiscard]] node::BlobAccess& blobs() override { std::abort(); }
   [[nodiscard]] node::NodeStatus status() const override {
     node::NodeStatus status;
     status.trouble = "the disk is \"full\"";
     return status;
   }
-  [[nodiscard]] std::optional<chat::TokenKey> token_key() const override { return std::nullopt; }
-  [[nodiscard]] std::int64_t server_time_unix_ms() const override { return 0; }
 };
 
 TEST_F(Connect, ReadyzListsReasonsWhenNodeIsNotReady) {

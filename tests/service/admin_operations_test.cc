@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "tests/service/api.h"
+#include "tests/service/service_calls.h"
 
 namespace parley::test {
 namespace {
@@ -20,18 +21,7 @@ constexpr std::string_view kCluster = "parley.v1.ClusterService";
 template <class Response, class Request>
 base::Result<Response> call_cluster_method(service::Service& service, const Request& request,
                                            bool is_operator = true) {
-  std::promise<base::Result<std::string>> promise;
-  auto future = promise.get_future();
-  service.call(*service::find_method(kCluster, Api::method_of<Request>()), request.SerializeAsString(),
-               {.is_operator = is_operator},
-               [&](base::Result<std::string> result) { promise.set_value(std::move(result)); });
-  const auto bytes = future.get();
-  if (!bytes) {
-    return std::unexpected(bytes.error());
-  }
-  Response response;
-  EXPECT_TRUE(response.ParseFromString(*bytes));
-  return response;
+  return call_service<Response>(service, request, {.is_operator = is_operator});
 }
 
 v1::AddNodeRequest add_request(std::uint32_t id, const std::string& address) {

@@ -14,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "tests/service/stub_node.h"
+
 namespace parley::service {
 namespace {
 
@@ -24,7 +26,7 @@ using ::testing::IsEmpty;
 
 // A fake node that queues the reads that it receives. Each step() advances the clock and completes the oldest
 // read. Like a real node, it fails that read if the deadline has passed.
-class SteppedNode final : public node::ChatNode {
+class SteppedNode final : public test::StubNode {
  public:
   [[nodiscard]] node::Deadline now() const { return now_; }
   [[nodiscard]] std::size_t reads_in_flight() const { return reads_.size(); }
@@ -45,19 +47,6 @@ class SteppedNode final : public node::ChatNode {
   void read(node::ReadMode, node::Deadline deadline, node::ReadCallback done) override {
     reads_.push_back({deadline, std::move(done)});
   }
-  void write(chat::Command, node::Deadline, node::WriteCallback) override {}
-  [[nodiscard]] std::unique_ptr<node::Subscription> watch(const node::WatchStart&,
-                                                          std::shared_ptr<node::WatchSink>) override {
-    return nullptr;
-  }
-  void call_leader(node::CallToLeader, node::ApiCallback) override {}
-  void set_api_handler(std::weak_ptr<node::ApiHandler>) override {}
-  void run_admin_operation(node::AdminOperation, node::Deadline, node::AdminCallback) override {}
-  void back_up(std::shared_ptr<node::BackupSink>) override {}
-  [[nodiscard]] node::BlobAccess& blobs() override { std::abort(); }
-  [[nodiscard]] node::NodeStatus status() const override { return {}; }
-  [[nodiscard]] std::optional<chat::TokenKey> token_key() const override { return std::nullopt; }
-  [[nodiscard]] std::int64_t server_time_unix_ms() const override { return 0; }
 
  private:
   struct Read {

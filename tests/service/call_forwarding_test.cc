@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tests/service/api.h"
+#include "tests/service/service_calls.h"
 
 namespace parley::test {
 namespace {
@@ -70,26 +71,14 @@ class BrokenNode : public node::ChatNode {
 
 base::Result<std::string> call_at(service::Service& service, std::string_view method,
                                   std::string_view request, const std::string& authorization) {
-  std::promise<base::Result<std::string>> promise;
-  auto future = promise.get_future();
-  service.call(*service::find_method(Api::service_of_method(std::string(method)), method), request,
-               {.authorization = authorization},
-               [&](base::Result<std::string> result) { promise.set_value(std::move(result)); });
-  return future.get();
+  return call_service_raw(service, std::string(method), request, {.authorization = authorization});
 }
 
 class CallForwarding : public ::testing::Test {
  protected:
   template <class Response, class Request>
   base::Result<Response> call(const Request& request, const std::string& authorization = {}) {
-    const auto bytes =
-        call_at(service_, Api::method_of<Request>(), request.SerializeAsString(), authorization);
-    if (!bytes) {
-      return std::unexpected(bytes.error());
-    }
-    Response response;
-    EXPECT_TRUE(response.ParseFromString(*bytes));
-    return response;
+    return call_service<Response>(service_, request, {.authorization = authorization});
   }
   // Passes a call to `handler`, as a node does with a call that a peer has forwarded.
   static base::Result<std::string> deliver_forwarded_call(const std::shared_ptr<node::ApiHandler>& handler,

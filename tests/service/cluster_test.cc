@@ -16,6 +16,7 @@
 #include "tests/node/support/failing_vfs.h"
 #include "tests/node/support/test_cluster.h"
 #include "tests/service/api.h"
+#include "tests/service/service_calls.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::test {
@@ -53,20 +54,9 @@ class ServiceCluster : public ::testing::Test {
   }
   template <class Response, class Request>
   base::Result<Response> call(std::uint32_t id, const Request& request, const std::string& token = {}) {
-    std::promise<base::Result<std::string>> promise;
-    auto future = promise.get_future();
-    services_.at(id)->call(*service::find_method(Api::service_of<Request>(), Api::method_of<Request>()),
-                           request.SerializeAsString(),
-                           {.authorization = token.empty() ? "" : "Bearer " + token,
-                            .deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60)},
-                           [&](base::Result<std::string> result) { promise.set_value(std::move(result)); });
-    const auto bytes = future.get();
-    if (!bytes) {
-      return std::unexpected(bytes.error());
-    }
-    Response response;
-    EXPECT_TRUE(response.ParseFromString(*bytes));
-    return response;
+    return call_service<Response>(*services_.at(id), request,
+                                  {.authorization = token.empty() ? "" : "Bearer " + token,
+                                   .deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60)});
   }
   std::string sign_up(std::uint32_t id, const std::string& name) {
     v1::CreateAccountRequest request;
