@@ -8,7 +8,6 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <condition_variable>
 #include <memory>
 #include <mutex>
 #include <stop_token>
@@ -19,6 +18,7 @@
 #include "client/client.h"
 #include "client/grpc_error.h"
 #include "client/watch.h"
+#include "tests/client/line_log.h"
 #include "tests/client/scripted_server.h"
 #include "tests/support/wait_until.h"
 
@@ -305,33 +305,17 @@ TEST(ForeignServers, ReportsOwnNodeErrorWhicheverServerWasTriedLast) {
 }
 
 // Records a watch's connections and errors as lines of text.
-class WatchLog final : public WatchHandler {
+class WatchLog final : public WatchHandler, public testing::LineLog {
  public:
-  void on_connected(const std::string& server, std::uint64_t) override { record("connected " + server); }
+  WatchLog() : LineLog(seconds(60)) {}
+
+  void on_connected(const std::string& server, std::uint64_t) override { add("connected " + server); }
   void on_event(const v1::WatchResponse&) override {}
   void on_resync() override {}
   void on_stream_error(const std::string&, const base::Error& error) override {
-    record("trouble " + error.reason);
+    add("trouble " + error.reason);
   }
-  void on_end(const base::Error& error) override { record("end " + error.reason); }
-
-  std::vector<std::string> wait_for(const std::string& last) {
-    std::unique_lock lock(mutex_);
-    EXPECT_TRUE(changed_.wait_for(lock, std::chrono::minutes(1), [&] {
-      return !lines_.empty() && lines_.back() == last;
-    })) << last;
-    return lines_;
-  }
-
- private:
-  void record(std::string line) {
-    const std::scoped_lock lock(mutex_);
-    lines_.push_back(std::move(line));
-    changed_.notify_all();
-  }
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::vector<std::string> lines_;
+  void on_end(const base::Error& error) override { add("end " + error.reason); }
 };
 
 TEST(ForeignServers, WatchFailsOverToNodeOfOwnCluster) {

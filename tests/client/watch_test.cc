@@ -6,7 +6,6 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <condition_variable>
 #include <functional>
 #include <mutex>
 #include <optional>
@@ -14,6 +13,7 @@
 #include <thread>
 #include <vector>
 
+#include "tests/client/line_log.h"
 #include "tests/client/scripted_server.h"
 #include "tests/support/wait_until.h"
 
@@ -56,8 +56,10 @@ v1::WatchResponse message(std::uint64_t position) {
 }
 
 // Records the handler's calls as lines of text.
-class Recorder final : public WatchHandler {
+class Recorder final : public WatchHandler, public testing::LineLog {
  public:
+  Recorder() : LineLog(seconds(30)) {}
+
   void on_connected(const std::string&, std::uint64_t position) override {
     add("connected " + std::to_string(position));
   }
@@ -71,25 +73,6 @@ class Recorder final : public WatchHandler {
     add(error.reason == "CUT_OFF" ? "cut off" : "trouble");
   }
   void on_end(const base::Error& error) override { add("end " + base::to_string(error.code)); }
-
-  // Waits until `last` is the latest line, and returns all lines.
-  std::vector<std::string> wait_for(const std::string& last) {
-    std::unique_lock lock(mutex_);
-    EXPECT_TRUE(changed_.wait_for(lock, seconds(30), [&] {
-      return !lines_.empty() && lines_.back() == last;
-    })) << last;
-    return lines_;
-  }
-
- private:
-  void add(std::string line) {
-    const std::scoped_lock lock(mutex_);
-    lines_.push_back(std::move(line));
-    changed_.notify_all();
-  }
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::vector<std::string> lines_;
 };
 
 // A fake Watch method that serves its n-th stream with the n-th function of `stream_scripts`. A stream ends

@@ -147,17 +147,21 @@ TEST(LoadGenerator, CountsReadsAndSendsSeparately) {
   EXPECT_GT(stats.reads.acknowledged, 100U);
 }
 
-// The server blocks the only client's first call, so the operations that fall due after it cannot start.
-TEST(LoadGenerator, RecordsWaitingTimeOfOperationsThatNeverStarted) {
-  std::promise<void> opened;
-  const std::shared_future<void> gate = opened.get_future().share();
+// Returns a script that holds every SendMessage call until `gate` is ready, and then responds with OK.
+Script block_sends_until(const std::shared_future<void>& gate) {
   Script script;
   script.send_message = [gate](grpc::ServerContext&, const v1::SendMessageRequest&,
                                v1::SendMessageResponse&) {
     gate.wait();
     return grpc::Status::OK;
   };
-  const ScriptedServer server(std::move(script));
+  return script;
+}
+
+// The server blocks the only client's first call, so the operations that fall due after it cannot start.
+TEST(LoadGenerator, RecordsWaitingTimeOfOperationsThatNeverStarted) {
+  std::promise<void> opened;
+  const ScriptedServer server(block_sends_until(opened.get_future()));
   LoadOptions options = options_for(server);
   options.clients = 1;
   options.rate_per_s = 1'000;
@@ -193,14 +197,7 @@ void expect_all_cancelled(LoadOptions options) {
 // operations.
 TEST(LoadGenerator, CancelledCallsCountAsErrorsWithLatency) {
   std::promise<void> opened;
-  const std::shared_future<void> gate = opened.get_future().share();
-  Script script;
-  script.send_message = [gate](grpc::ServerContext&, const v1::SendMessageRequest&,
-                               v1::SendMessageResponse&) {
-    gate.wait();
-    return grpc::Status::OK;
-  };
-  const ScriptedServer server(std::move(script));
+  const ScriptedServer server(block_sends_until(opened.get_future()));
   expect_all_cancelled(options_for(server));
   opened.set_value();
 }

@@ -157,6 +157,15 @@ TEST_F(SnapshotSenderTest, RetriesSnapshotOnlyOnceThereIsEnoughSpace) {
   EXPECT_EQ(ports_.copy_file, "copy-18.db");
 }
 
+// Returns the only piece of snapshot 17, whose content is `data`.
+SnapshotPiece whole_snapshot(const std::string& data) {
+  return {.snapshot_id = 17,
+          .point = {.index = raft::Index(7), .term = raft::Term(1)},
+          .size_bytes = data.size(),
+          .checksum = base::crc32c(data),
+          .data = base::Payload(data)};
+}
+
 TEST(SnapshotReceiverTest, RetriesDownloadOnlyOnceThereIsEnoughSpace) {
   SteadyTime now{std::chrono::hours(1)};
   RecordingSnapshotPorts ports;
@@ -165,13 +174,7 @@ TEST(SnapshotReceiverTest, RetriesDownloadOnlyOnceThereIsEnoughSpace) {
   const std::string data = "a state";
   const auto offer = [&] {
     receiver.request_snapshot(member(1), raft::Index(5), now);
-    receiver.on_piece(member(1),
-                      {.snapshot_id = 17,
-                       .point = {.index = raft::Index(7), .term = raft::Term(1)},
-                       .size_bytes = data.size(),
-                       .checksum = base::crc32c(data),
-                       .data = base::Payload(data)},
-                      now);
+    receiver.on_piece(member(1), whole_snapshot(data), now);
     now += seconds(600);
   };
   offer();
@@ -189,13 +192,7 @@ TEST(SnapshotReceiverTest, ReportsUnusableSnapshotByRequestingItsEnd) {
   SnapshotReceiver receiver(ports, [] { return "state-2.db"; });
   receiver.request_snapshot(member(1), raft::Index(5), now);
   const std::string data = "a state";
-  receiver.on_piece(member(1),
-                    {.snapshot_id = 17,
-                     .point = {.index = raft::Index(7), .term = raft::Term(1)},
-                     .size_bytes = data.size(),
-                     .checksum = base::crc32c(data),
-                     .data = base::Payload(data)},
-                    now);
+  receiver.on_piece(member(1), whole_snapshot(data), now);
   receiver.on_piece_written({.snapshot_id = 17, .end_bytes = data.size()}, now);
   ASSERT_TRUE(std::holds_alternative<FinalizeSnapshot>(ports.jobs.back()));
   receiver.on_failed(now);
