@@ -201,6 +201,40 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
       kStartAndReadLog, node.id);
 }
 
+// Describes an address that the nodes `ids` advertise. If nothing responds there, the host may also be a
+// proxy or a member's second network interface, so the remedy covers both cases.
+Finding describe_stray_address(const StrayAddress& stray, const std::vector<std::uint32_t>& ids) {
+  const std::string address = fmt::format("{} of {}", stray.address, list_nodes(ids));
+  const std::string correction =
+      fmt::format("take it out of the DNS records or the load balancer, or correct --advertise-{} on {}",
+                  stray.address.starts_with("--http") ? "http" : "client", list_nodes(ids));
+  if (stray.removed_node_id) {
+    return {"ports", Health::wrong,
+            fmt::format("{} leads to node {} at {}, which is no longer a member", address,
+                        *stray.removed_node_id, stray.host),
+            fmt::format("stop node {}; then {}", *stray.removed_node_id, correction)};
+  }
+  return {"ports", Health::wrong,
+          fmt::format("{} leads to {}, which does not respond and is not the peer address of any member",
+                      address, stray.host),
+          fmt::format("if that machine was removed from the cluster, {}; otherwise check the firewall, and "
+                      "any proxy, router or floating address in front of the nodes",
+                      correction)};
+}
+
+// Usually all nodes advertise the same web address, so each address gets one finding that names those nodes.
+void add_stray_address_findings(const std::vector<NodeObservation>& nodes, std::vector<Finding>& findings) {
+  std::map<StrayAddress, std::vector<std::uint32_t>> advertisers;
+  for (const NodeObservation& node : nodes) {
+    for (const StrayAddress& stray : node.stray_addresses) {
+      advertisers[stray].push_back(node.id);
+    }
+  }
+  for (const auto& [stray, ids] : advertisers) {
+    findings.push_back(describe_stray_address(stray, ids));
+  }
+}
+
 struct NodeCheck {
   const char* subject;
   std::function<CheckResult(const NodeReport&)> run;
@@ -262,6 +296,7 @@ std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is
            remedy_for_closed_ports(node, is_writable, is_ca_rotating)});
     }
   }
+  add_stray_address_findings(nodes, findings);
   add_ok_if_none("ports", "all are reachable from " + observer.machine);
   if (std::ranges::none_of(nodes, [](const NodeObservation& node) { return node.report.has_value(); })) {
     return findings;
@@ -295,6 +330,30 @@ Finding diagnose_non_member(const std::string& trouble) {
   return {"majority", Health::wrong, std::move(description),
           "start the other nodes; check that no running node has the same --id, and that --join or --cluster "
           "names the peer ports of running nodes; run doctor on a member to check the cluster itself"};
+}
+
+std::optional<Finding> diagnose_removal(const std::vector<NodeObservation>& nodes, std::uint32_t self) {
+  bool is_omitted = false;
+  for (const NodeObservation& node : nodes) {
+    // Only a node that accepts writes is likely to know the current members.
+    if (node.report && node.report->is_writable && !node.report->lacks_our_data() &&
+        !node.report->member_ids.empty()) {
+      if (std::ranges::count(node.report->member_ids, self) > 0) {
+        return std::nullopt;
+      }
+      is_omitted = true;
+    }
+  }
+  if (!is_omitted) {
+    return std::nullopt;
+  }
+  return Finding{
+      "majority", Health::wrong,
+      fmt::format("the node on this machine is no longer a member: the other nodes accept writes, "
+                  "and do not list node {}",
+                  self),
+      "stop this node, and take its machine out of the DNS records or the load balancer; run doctor "
+      "on a member to check the cluster itself"};
 }
 
 Finding diagnose_admins(bool has_admin) {

@@ -2,6 +2,8 @@
 // suggested remedy.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +31,10 @@ struct Observer {
 // Returns the finding for a node that is not a member of any cluster yet. `trouble` is the explanation from
 // the node's status.
 [[nodiscard]] Finding diagnose_non_member(const std::string& trouble);
+// Returns a finding if the local node, `self`, was removed from its cluster without noticing. That finding
+// should replace all others, because such a node's list of members and their addresses is out of date.
+[[nodiscard]] std::optional<Finding> diagnose_removal(const std::vector<NodeObservation>& nodes,
+                                                      std::uint32_t self);
 // Returns the finding on whether any account is an admin. Call it only for a cluster that has at least one
 // account.
 [[nodiscard]] Finding diagnose_admins(bool has_admin);

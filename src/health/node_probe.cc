@@ -7,6 +7,7 @@
 
 #include "base/net/address.h"
 #include "base/net/web_address.h"
+#include "base/text/parse_decimal.h"
 #include "base/text/prometheus_text.h"
 #include "http_client/get.h"
 
@@ -26,6 +27,27 @@ void parse_readiness(const std::string& body, NodeReport& report) {
     for (const auto& reason : fields["reasons"].list_value().values()) {
       report.problems.push_back(reason.string_value());
     }
+  }
+}
+
+// Copies the ids of the members, and the node's own id, from `metrics` into `report`. No metric holds the own
+// id, but a node reports its contact with itself as 0 seconds old. The id stays unknown if the contact with
+// another member is equally recent, which cannot happen on a node that is cut off from the cluster.
+void parse_node_ids(std::string_view metrics, NodeReport& report) {
+  constexpr std::string_view kMemberPrefix = "\nparley_peer_healthy{node=\"";
+  std::vector<std::uint32_t> candidates;
+  for (std::string_view rest = metrics; rest.contains(kMemberPrefix);) {
+    rest.remove_prefix(rest.find(kMemberPrefix) + kMemberPrefix.size());
+    const std::string label(rest.substr(0, rest.find('"')));
+    if (const auto id = base::parse_decimal<std::uint32_t>(label)) {
+      report.member_ids.push_back(*id);
+      if (base::find_metric(metrics, "parley_peer_contact_age_seconds{node=\"" + label + "\"}") == 0) {
+        candidates.push_back(*id);
+      }
+    }
+  }
+  if (candidates.size() == 1) {
+    report.node_id = candidates.front();
   }
 }
 
@@ -66,6 +88,7 @@ std::optional<NodeReport> probe_node(const NodeAddresses& addresses, const std::
     return std::nullopt;
   }
   parse_readiness(http_client::get(address, "/readyz", deadline).value_or(""), report);
+  parse_node_ids(metrics, report);
   const std::string node_cluster_id = base::find_metric_label(metrics, "parley_cluster_info");
   // Releases before 0.1.3 lack this metric, so a missing metric does not mean that the node has no cluster.
   report.has_no_cluster =

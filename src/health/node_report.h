@@ -1,6 +1,7 @@
 // The observations from which the health checks draw their conclusions.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -43,6 +44,9 @@ struct NodeReport {
   bool accepts_plaintext = false;  // The node accepts connections without TLS from other machines.
   // Copies of old data that the node never purges, as paths relative to its data folder.
   std::vector<std::string> set_aside_copies{};
+  // The node's own id, and the ids of the members that the node knows. Only probe_node() fills these in.
+  std::optional<std::uint32_t> node_id{};
+  std::vector<std::uint32_t> member_ids{};
 
   [[nodiscard]] bool lacks_our_data() const { return has_no_cluster || is_in_other_cluster; }
 };
@@ -51,15 +55,26 @@ struct NodeReport {
 // repeats it and adds its cause, as in "no leader: ...".
 [[nodiscard]] std::string describe_problems(const NodeReport& report);
 
+// An address that a member advertises, but that leads to a host which is not the peer host of any member.
+struct StrayAddress {
+  std::string address;  // With its flag, such as "--http chat.example.org:443".
+  std::string host;     // The IP address to which `address` leads.
+  // The removed node that responded at `host`. Empty if nothing responded at `address`.
+  std::optional<std::uint32_t> removed_node_id{};
+
+  auto operator<=>(const StrayAddress&) const = default;
+};
+
 // What is known about one member of the cluster.
 struct NodeObservation {
   std::uint32_t id = 0;
   bool is_voter = true;
   // The node's addresses at which it did not respond, each with its flag, such as "--peer 192.0.2.1:7701".
   std::vector<std::string> closed_ports;
-  bool is_in_contact = false;        // The local node is in contact with this node.
-  std::optional<NodeReport> report;  // Empty if the node did not respond.
-  bool is_address_taken = false;     // Another member now runs at this node's peer address.
+  bool is_in_contact = false;                   // The local node is in contact with this node.
+  std::optional<NodeReport> report;             // Empty if the node did not respond.
+  bool is_address_taken = false;                // Another member now runs at this node's peer address.
+  std::vector<StrayAddress> stray_addresses{};  // These addresses are not also listed in `closed_ports`.
 };
 
 }  // namespace parley::health

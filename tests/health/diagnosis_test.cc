@@ -141,6 +141,39 @@ TEST(Diagnosis, MentionsRecoveryOnlyIfNoMajorityRunsWithTheClustersData) {
   EXPECT_FALSE(mentions_recovery(NodeReport{.is_writable = false}));
 }
 
+TEST(Diagnosis, ReportsASharedStrayAddressOnceWithoutBlamingTheMembers) {
+  const auto about_ports = [](const StrayAddress& stray) {
+    std::vector<Finding> findings = diagnose({{.id = 1, .report = NodeReport(), .stray_addresses = {stray}},
+                                              {.id = 2, .report = NodeReport(), .stray_addresses = {stray}}},
+                                             true);
+    EXPECT_EQ(std::ranges::count(findings, "ports", &Finding::subject), 1);
+    EXPECT_EQ(findings.at(1).health, Health::wrong);
+    return findings.at(1).description + " -> " + findings.at(1).remedy;
+  };
+  EXPECT_THAT(
+      about_ports({"--http a.example:443", "192.0.2.4", 4}),
+      AllOf(HasSubstr("--http a.example:443 of nodes 1, 2 leads to node 4 at 192.0.2.4"),
+            HasSubstr("no longer a member"), HasSubstr("stop node 4"), HasSubstr("--advertise-http")));
+  EXPECT_THAT(
+      about_ports({"--http a.example:443", "192.0.2.4"}),
+      AllOf(HasSubstr("leads to 192.0.2.4"), HasSubstr("if that machine was removed"), HasSubstr("proxy")));
+}
+
+TEST(Diagnosis, ReportsRemovalOnlyIfNoWritableNodeListsTheLocalNode) {
+  const auto is_removed = [](const NodeReport& first, const NodeReport& second) {
+    return diagnose_removal({{.id = 1, .report = first}, {.id = 2, .report = second}, {.id = 3}}, 3)
+        .has_value();
+  };
+  const NodeReport omits{.member_ids = {1, 2}};
+  const NodeReport cut_off{.is_writable = false, .member_ids = {1, 2}};
+  EXPECT_TRUE(is_removed(omits, omits));
+  EXPECT_TRUE(is_removed(omits, {.is_writable = false, .member_ids = {1, 2, 3}}));
+  EXPECT_FALSE(is_removed(omits, {.member_ids = {1, 2, 3}}));
+  EXPECT_FALSE(is_removed(cut_off, cut_off));
+  EXPECT_FALSE(is_removed(cut_off, {.is_in_other_cluster = true, .member_ids = {2}}));
+  EXPECT_FALSE(is_removed({}, {})) << "the reports list no members";
+}
+
 TEST(Diagnosis, SaysOnlyOnceThatNodeIsNotAMember) {
   EXPECT_EQ(diagnose_non_member("this node is not a member of a cluster yet").description,
             "the node on this machine is not a member of a cluster yet");

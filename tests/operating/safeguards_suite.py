@@ -150,6 +150,37 @@ class Safeguards(ProgramTest):
             "the doctor names the cause",
         )
 
+    def test_doctor_reports_an_address_that_leads_to_a_removed_machine(self) -> None:
+        cluster, _ = self.start_cluster_with_message(1)
+        cluster.start_node(2)
+        cluster.stop_node(2)
+        self.parley("cluster", "remove", 2, "--force", "--data", "n1")
+        cluster.stop_node(1)
+        # Node 1 gets a new peer port, so that node 2 cannot find out that it was removed.
+        cluster.peer[1] = free_port()
+        client, web = (f"127.0.0.2:{ports[2]}" for ports in (cluster.client, cluster.http))
+        cluster.flags = {1: ["--advertise-http", f"http://{web}"], 2: ["--client", client, "--http", web]}
+        cluster.start_node(1)
+
+        def doctor(node: int) -> str:
+            return self.parley("cluster", "doctor", "--data", f"n{node}", code=1)
+
+        self.assertIn(f"--http {web} of node 1 leads to 127.0.0.2, which", doctor(1))
+        # Node 2 must not be given the new port either.
+        new_port, cluster.peer[1] = cluster.peer[1], free_port()
+        cluster.log_file(2).unlink()
+        cluster.launch(2)
+        cluster.wait_for_log(2, "ready:")
+        self.assertIn(f"--http {web} of node 1 leads to node 2 at 127.0.0.2", doctor(1))
+        self.assertIn("the node on this machine is no longer a member", doctor(2))
+
+        cluster.stop_node(1)
+        cluster.peer[1], cluster.flags[1] = new_port, ["--advertise-client", client]
+        cluster.start_node(1)
+        output = doctor(1)
+        self.assertIn(f"--client {client} of node 1 leads to node 2 at 127.0.0.2", output)
+        self.assertNotIn("node 1 reports", output)
+
     def test_reset_deletes_data_only_if_a_running_cluster_has_a_copy(self) -> None:
         cluster, token = self.start_cluster_with_message(3)
         cluster.stop_node(3)

@@ -7,6 +7,7 @@
 #include <array>
 #include <functional>
 #include <future>
+#include <iterator>
 #include <memory>
 #include <regex>
 #include <set>
@@ -33,6 +34,7 @@ namespace {
 using health::Finding;
 using health::Health;
 using health::NodeObservation;
+using health::StrayAddress;
 
 // Returns the hash of the CA that a node presents on its peer port, or an empty string after a failure. This
 // function uses the same handshake as a joining machine, because every other handshake on that port needs a
@@ -69,6 +71,46 @@ std::string describe_closed_address(const base::Address& address, tls::BlockingC
   return base::to_string(address) + (is_unknown_name ? " (the host name cannot be resolved)" : "");
 }
 
+// Returns true if `report` comes from a node that has this cluster's data, but is no longer a member. The
+// local node's list of members may be out of date unless that node accepts writes.
+bool is_from_removed_node(const std::optional<health::NodeReport>& report,
+                          const v1::GetStatusResponse& status) {
+  return status.writable() && report && report->node_id && !report->lacks_our_data() &&
+         std::ranges::count(status.nodes(), *report->node_id, &v1::Node::id) == 0;
+}
+
+// Probes the hosts to which `address` leads, except for the members' peer hosts. Returns those at which a
+// removed node responds. If `address` leads to no member at all, returns all of them. Otherwise the rest are
+// left out, because they may be further addresses of the members, for example for IPv6.
+std::vector<StrayAddress> probe_outside_hosts(const char* flag, const base::Address& address,
+                                              const v1::GetStatusResponse& status,
+                                              tls::BlockingConnection::Time deadline) {
+  base::HostResolver resolver;
+  const auto resolve = [&](const base::Address& at) {
+    const base::HostResolver::Addresses none;
+    return at.port == 0 ? none : resolver.resolve(at.host, deadline).value_or(none);
+  };
+  auto hosts = resolve(address);
+  bool leads_to_member = false;
+  for (const v1::Node& member : status.nodes()) {
+    for (const std::string& host :
+         resolve(base::parse_address(member.peer_addr()).value_or(base::Address()))) {
+      leads_to_member = std::erase(hosts, host) > 0 || leads_to_member;
+    }
+  }
+  std::vector<StrayAddress> strays;
+  for (const std::string& host : hosts) {
+    const auto report = health::probe_node(
+        {.client = base::to_string(base::Address{host, address.port})}, status.cluster_id(),
+        std::min(deadline, std::chrono::steady_clock::now() + std::chrono::seconds(1)));
+    const auto removed_node_id = is_from_removed_node(report, status) ? report->node_id : std::nullopt;
+    if (removed_node_id || !leads_to_member) {
+      strays.push_back({fmt::format("{} {}", flag, base::to_string(address)), host, removed_node_id});
+    }
+  }
+  return strays;
+}
+
 NodeObservation examine_node(const v1::Node& node, const v1::GetStatusResponse& status,
                              tls::BlockingConnection::Time deadline) {
   // The probes below do not check who responds, so they would mistake the address's new owner for `node`.
@@ -93,12 +135,23 @@ NodeObservation examine_node(const v1::Node& node, const v1::GetStatusResponse& 
   const bool is_web_app_elsewhere = web_app.is_loopback() && !peers.is_loopback();
   auto is_web_port_open =
       std::async(std::launch::async, [&] { return is_web_app_elsewhere || accepts_connection(web_app); });
+  const auto start_outside_probe = [&](const char* flag, const base::Address& at) {
+    // As above, such a loopback address does not mean the same host here as on the node's machine.
+    const bool is_elsewhere = at.is_loopback() && !peers.is_loopback();
+    return std::async(std::launch::async, probe_outside_hosts, flag, is_elsewhere ? base::Address() : at,
+                      std::cref(status), deadline);
+  };
+  auto outside_clients = start_outside_probe("--client", clients);
+  auto outside_web_app = start_outside_probe("--http", web_app);
   NodeObservation observation{
       .id = node.id(),
       .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
       .is_in_contact = node.healthy(),
       .report = health::probe_node({node.client_addr(), node.peer_addr(), node.http_addr()},
                                    status.cluster_id(), deadline)};
+  if (is_from_removed_node(observation.report, status)) {
+    observation.report.reset();
+  }
   if (observation.report && observation.report->certificate_left_s) {
     auto connection = tls::BlockingConnection::connect(clients, deadline);
     if (connection && connection->start_tls(tls::Context::for_unverified_client(), web_app.host) &&
@@ -107,12 +160,19 @@ NodeObservation examine_node(const v1::Node& node, const v1::GetStatusResponse& 
     }
     observation.report->ca_fingerprint_hex = read_ca_fingerprint(peers, deadline);
   }
-  for (const auto& [flag, at, is_open] : {std::tuple("--client", clients, observation.report.has_value()),
-                                          {"--peer", peers, is_peer_port_open.get()},
-                                          {"--http", web_app, is_web_port_open.get()}}) {
-    if (!is_open) {
+  const bool is_running = observation.report || observation.is_in_contact;
+  for (auto [flag, at, is_open, strays] :
+       {std::tuple("--client", clients, observation.report.has_value(), outside_clients.get()),
+        {"--peer", peers, is_peer_port_open.get(), {}},
+        {"--http", web_app, is_web_port_open.get(), outside_web_app.get()}}) {
+    // An outside host without a removed node may be a proxy. It matters only if it hides a running member.
+    if (is_open || !is_running) {
+      std::erase_if(strays, [](const StrayAddress& stray) { return !stray.removed_node_id; });
+    }
+    if (!is_open && strays.empty()) {
       observation.closed_ports.push_back(fmt::format("{} {}", flag, describe_closed_address(at, deadline)));
     }
+    std::ranges::move(strays, std::back_inserter(observation.stray_addresses));
   }
   return observation;
 }
@@ -223,6 +283,11 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
   std::vector<NodeObservation> nodes;
   for (auto& examination : examinations) {
     nodes.push_back(examination.get());
+  }
+  if (const auto removal =
+          status->writable() ? std::nullopt : health::diagnose_removal(nodes, status->node_id())) {
+    print_finding(*removal, context.json());
+    return ExitCode::refused;
   }
   const bool is_ca_rotating =
       std::ranges::count(task_findings, health::kRotationSubject, &Finding::subject) > 0;
