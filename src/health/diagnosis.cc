@@ -186,9 +186,8 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
   // A node aborts if the majority was started from old copies of its data. The other nodes cannot distinguish
   // that from any other stop, so the warning is always included.
   constexpr const char* kStartAndReadLog =
-      "start it; if its log says \"do not wipe this node\", do not wipe, replace or remove it, because it "
-      "may "
-      "have the only copy of some messages (see the manual's page \"Troubleshoot\")";
+      "start it; if its log says \"do not wipe this node\", do not wipe, replace or remove it, because "
+      "it may have the only copy of some messages (see the manual's page \"Troubleshoot\")";
   if (is_ca_rotating) {
     return fmt::format(
         "{}; if its machine is lost, run parley cluster remove {}, because the CA rotation waits for every "
