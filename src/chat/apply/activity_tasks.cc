@@ -15,9 +15,10 @@ constexpr std::size_t kRowsPerItem = 2;
 // Erasing a follower changes the follower's row and the follower count in the thread's summary.
 constexpr std::size_t kRowsPerFollower = 2;
 
-// Creates the activity items for the unread mentions in a message from before format 5. If the message was
-// retracted, deletes its mention rows instead. Such rows still exist because, in older formats, a retraction
-// did not delete them. Returns the number of rows touched.
+// Creates the activity items for the unread mentions in a message from before format 5. For @all, queues a
+// task that creates them. If the message was retracted, deletes its mention rows instead, because a
+// retraction in older formats did not delete them. Returns the number of rows to deduct from the sweep's
+// budget.
 std::size_t import_message(Store& store, const FormatLimits& limits, const MessageDetailRow& details) {
   const StoredMentions mentions = StoredMentions::decode(details.mentioned);
   const auto location = mentions.is_empty() ? std::nullopt : store.messages.location(details.message);

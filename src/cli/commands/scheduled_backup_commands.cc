@@ -293,7 +293,8 @@ void add_scheduled_backup_commands(Command& cluster) {
       "parley cluster confirm-restore");
   confirming.footer =
       "If the cluster cannot decrypt its keys for push, webhooks and logins, this command replaces them.\n"
-      "Run parley cluster doctor first to see whether that is the case.\n\n" +
+      "Run parley cluster doctor first to see whether that is the case. During a CA rotation, the keys are\n"
+      "not replaced, so run this command again when the rotation has finished.\n\n" +
       confirming.footer;
   confirming.options = {data_option(*data)};
   set_handler(confirming, [data](CliContext& context) { return confirm_restore(context, *data); });

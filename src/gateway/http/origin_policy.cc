@@ -56,12 +56,12 @@ bool may_skip_host_check(const Request& request) {
          request.has_header("sec-fetch-site");
 }
 
-// Returns true for an origin that is an IP address other than loopback. check() accepts such an origin even
-// if it differs from the Host header. The two differ behind a proxy that rewrites Host, such as nginx.
-// Accepting the origin is safe for two reasons:
+// Returns true if the origin's host is an IP address other than loopback. Except in a CORS preflight, check()
+// accepts such an origin even if it differs from an allowed Host header. The two differ behind a proxy that
+// rewrites Host, such as nginx. Accepting the origin is safe for two reasons:
 // - DNS rebinding cannot affect an IP address.
-// - A page from another machine would need a CORS preflight to send the API's content types, and check()
-//   rejects that preflight.
+// - A page from another server cannot call the API. The API's content types make the browser send a preflight
+//   first, and check() rejects that preflight.
 // Loopback origins are handled by is_verified_same_origin().
 bool is_remote_ip_origin(std::string_view origin) {
   const auto address = base::parse_web_address(origin);

@@ -55,11 +55,10 @@ Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver, 
     return obsolete_if(response->next_term.value() <= lowest_term &&
                        (response->granted || term <= lowest_term));
   }
-  // `open_term` is the lowest term in which steps are still explored: the model checker skips a step that
-  // leaves its node in a lower term. Most messages cannot move their receiver beyond the message's own term,
-  // so most messages with a term below `open_term` are no longer needed. But a TimeoutNow from term T moves
-  // its receiver to term T + 1, by starting an election. A TimeoutNow is therefore still needed if T + 1
-  // equals `open_term`.
+  // The model checker explores a step only if the acting node's term is at least `open_term` afterwards. Most
+  // messages cannot raise the receiver's term above their own, so they are obsolete if their term is below
+  // `open_term`. A TimeoutNow of term T is an exception, because it starts an election in term T + 1. It is
+  // kept if T + 1 is at least `open_term`, unless the receiver is permanently past term T.
   if (has_body<raft::TimeoutNow>(message)) {
     return obsolete_if(term < lowest_term || term + 1 < open_term);
   }

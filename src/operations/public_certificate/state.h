@@ -89,8 +89,9 @@ struct RateHistory {
 // the task asks the server to revoke the certificate.
 struct FormerKeys {
   std::vector<StoredAccount> exposed_accounts;
-  // Certificates that have been replaced. Each is kept with its key, so that the certificate can be revoked
-  // if the key later counts as exposed. Each `chain_pem` holds only the certificate, not its issuers.
+  // The five most recently replaced certificates, until they expire. Each is kept with its key, so that the
+  // certificate can be revoked if the key later counts as exposed. Each `chain_pem` holds only the
+  // certificate, not its issuers.
   std::vector<StoredCertificate> certificates;
   std::int64_t retry_unix_s = 0;
   std::string error;
