@@ -24,7 +24,7 @@ parley_library(parley_cli
     cluster/backup_target.cc
     cluster/ca_rotation_flow.cc
     cluster/cluster_status.cc
-    cluster/examine_node.cc
+    cluster/examine_nodes.cc
     cluster/stored_backups.cc
     cluster/verify_report.cc
     commands/account_commands.cc

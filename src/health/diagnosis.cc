@@ -183,11 +183,12 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
         "has its data, start it at another address with parley setup --address",
         node.id);
   }
-  // A node aborts if the majority was started from old copies of its data. The other nodes cannot distinguish
-  // that from any other stop, so the warning is always included.
+  // A node aborts if a majority of the voters has restarted from old copies of their data. The observer
+  // cannot see why a node has stopped, so the remedy always warns against wiping the node.
   constexpr const char* kStartAndReadLog =
-      "start it; if its log says \"do not wipe this node\", do not wipe, replace or remove it, because "
-      "it may have the only copy of some messages (see the manual's page \"Troubleshoot\")";
+      "start the node; if it stops again and logs \"do not wipe this node\", keep its data and do not "
+      "replace "
+      "or remove the node (see the manual's page \"Troubleshoot\")";
   if (is_ca_rotating) {
     return fmt::format(
         "{}; if its machine is lost, run parley cluster remove {}, because the CA rotation waits for every "
@@ -200,24 +201,24 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
       kStartAndReadLog, node.id);
 }
 
-// Describes an address that the nodes `ids` advertise. If nothing responds there, the host may also be a
-// proxy or a member's second network interface, so the remedy covers both cases.
+// Describes an address that the nodes `ids` advertise. The host may be a removed machine, a proxy or a
+// member's second network interface, so the remedies must fit each of these.
 Finding describe_stray_address(const StrayAddress& stray, const std::vector<std::uint32_t>& ids) {
-  const std::string address = fmt::format("{} of {}", stray.address, list_nodes(ids));
-  const std::string correction =
-      fmt::format("take it out of the DNS records or the load balancer, or correct --advertise-{} on {}",
-                  stray.address.starts_with("--http") ? "http" : "client", list_nodes(ids));
+  const std::string setting = fmt::format("{} {} of {}", stray.flag, stray.address, list_nodes(ids));
+  const std::string correction = fmt::format(
+      "take that machine out of the DNS records or the load balancer, or correct {} if it names the machine",
+      stray.flag);
   if (stray.removed_node_id) {
     return {"ports", Health::wrong,
-            fmt::format("{} leads to node {} at {}, which is no longer a member", address,
-                        *stray.removed_node_id, stray.host),
-            fmt::format("stop node {}; then {}", *stray.removed_node_id, correction)};
+            fmt::format("{} leads through {} to node {}, which is no longer a member", setting, stray.host,
+                        *stray.removed_node_id),
+            fmt::format("stop node {} on its machine; then {}", *stray.removed_node_id, correction)};
   }
   return {"ports", Health::wrong,
-          fmt::format("{} leads to {}, which does not respond and is not the peer address of any member",
-                      address, stray.host),
-          fmt::format("if that machine was removed from the cluster, {}; otherwise check the firewall, and "
-                      "any proxy, router or floating address in front of the nodes",
+          fmt::format("{} does not respond, and its host {} is not the peer address of any member", setting,
+                      stray.host),
+          fmt::format("if the host is a machine that was removed from the cluster, {}; otherwise check the "
+                      "firewall, and any proxy, router or floating address in front of the nodes",
                       correction)};
 }
 

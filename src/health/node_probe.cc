@@ -30,9 +30,9 @@ void parse_readiness(const std::string& body, NodeReport& report) {
   }
 }
 
-// Copies the ids of the members, and the node's own id, from `metrics` into `report`. No metric holds the own
-// id, but a node reports its contact with itself as 0 seconds old. The id stays unknown if the contact with
-// another member is equally recent, which cannot happen on a node that is cut off from the cluster.
+// Copies the ids of the members, and the node's own id, from `metrics` into `report`. No metric holds the
+// node's id, so the id is taken to be that of the only member whose contact age is 0. If several members have
+// that age, the id stays unknown. The id is needed only for a removed node, which has no contact with others.
 void parse_node_ids(std::string_view metrics, NodeReport& report) {
   constexpr std::string_view kMemberPrefix = "\nparley_peer_healthy{node=\"";
   std::vector<std::uint32_t> candidates;

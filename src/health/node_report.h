@@ -57,9 +57,10 @@ struct NodeReport {
 
 // An address that a member advertises, but that leads to a host which is not the peer host of any member.
 struct StrayAddress {
-  std::string address;  // With its flag, such as "--http chat.example.org:443".
-  std::string host;     // The IP address to which `address` leads.
-  // The removed node that responded at `host`. Empty if nothing responded at `address`.
+  std::string flag;     // "--advertise-http" or "--advertise-client".
+  std::string address;  // For example, "chat.example.org:443".
+  std::string host;     // The IP address to which `address` resolves.
+  // The removed node that responded at `host`, possibly through a proxy. Empty if no removed node responded.
   std::optional<std::uint32_t> removed_node_id{};
 
   auto operator<=>(const StrayAddress&) const = default;

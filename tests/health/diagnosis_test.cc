@@ -49,7 +49,7 @@ TEST(Diagnosis, WarnsThatAStoppedNodeMayHaveTheOnlyCopyBeforeSuggestingToGiveItU
   for (const bool is_ca_rotating : {false, true}) {
     const std::string remedy = diagnose(nodes, true, {}, is_ca_rotating).at(1).remedy;
     EXPECT_THAT(remedy.substr(0, remedy.find("parley cluster")),
-                AllOf(HasSubstr("its log"), HasSubstr("do not wipe, replace or remove")));
+                AllOf(HasSubstr("do not wipe this node"), HasSubstr("do not replace or remove")));
   }
 }
 
@@ -151,12 +151,12 @@ TEST(Diagnosis, ReportsASharedStrayAddressOnceWithoutBlamingTheMembers) {
     return findings.at(1).description + " -> " + findings.at(1).remedy;
   };
   EXPECT_THAT(
-      about_ports({"--http a.example:443", "192.0.2.4", 4}),
-      AllOf(HasSubstr("--http a.example:443 of nodes 1, 2 leads to node 4 at 192.0.2.4"),
+      about_ports({"--advertise-http", "a.example:443", "192.0.2.4", 4}),
+      AllOf(HasSubstr("a.example:443 of nodes 1, 2 leads through 192.0.2.4 to node 4"),
             HasSubstr("no longer a member"), HasSubstr("stop node 4"), HasSubstr("--advertise-http")));
   EXPECT_THAT(
-      about_ports({"--http a.example:443", "192.0.2.4"}),
-      AllOf(HasSubstr("leads to 192.0.2.4"), HasSubstr("if that machine was removed"), HasSubstr("proxy")));
+      about_ports({"--advertise-http", "a.example:443", "192.0.2.4"}),
+      AllOf(HasSubstr("its host 192.0.2.4"), HasSubstr("a machine that was removed"), HasSubstr("proxy")));
 }
 
 TEST(Diagnosis, ReportsRemovalOnlyIfNoWritableNodeListsTheLocalNode) {

@@ -5,6 +5,7 @@ That includes commands that are run as root or from cron.
 import json
 import os
 import pty
+import socket
 import subprocess
 import unittest
 from pathlib import Path
@@ -165,21 +166,34 @@ class Safeguards(ProgramTest):
         def doctor(node: int) -> str:
             return self.parley("cluster", "doctor", "--data", f"n{node}", code=1)
 
-        self.assertIn(f"--http {web} of node 1 leads to 127.0.0.2, which", doctor(1))
-        # Node 2 must not be given the new port either.
+        self.assertIn(f"--advertise-http {web} of node 1 does not respond, and its host 127.0.0.2", doctor(1))
+        # launch() would pass node 1's new peer port to node 2, so substitute an unused port.
         new_port, cluster.peer[1] = cluster.peer[1], free_port()
         cluster.log_file(2).unlink()
         cluster.launch(2)
         cluster.wait_for_log(2, "ready:")
-        self.assertIn(f"--http {web} of node 1 leads to node 2 at 127.0.0.2", doctor(1))
+        self.assertIn(f"--advertise-http {web} of node 1 leads through 127.0.0.2 to node 2", doctor(1))
         self.assertIn("the node on this machine is no longer a member", doctor(2))
 
         cluster.stop_node(1)
         cluster.peer[1], cluster.flags[1] = new_port, ["--advertise-client", client]
         cluster.start_node(1)
         output = doctor(1)
-        self.assertIn(f"--client {client} of node 1 leads to node 2 at 127.0.0.2", output)
+        self.assertIn(f"--advertise-client {client} of node 1 leads through 127.0.0.2 to node 2", output)
         self.assertNotIn("node 1 reports", output)
+
+    def test_doctor_connects_only_once_to_a_shared_web_address(self) -> None:
+        # Simultaneous probes can overflow a proxy's listen queue, and the proxy then seems to be down.
+        proxy = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        cluster = self.cluster(3)
+        cluster.flags = {
+            node: ["--advertise-http", f"http://127.0.0.1:{proxy.getsockname()[1]}"] for node in cluster.ids
+        }
+        cluster.start()
+        self.parley("cluster", "doctor", "--data", "n1", code=None)
+        proxy.setblocking(False)
+        proxy.accept()[0].close()
+        self.assertRaises(BlockingIOError, proxy.accept)
 
     def test_reset_deletes_data_only_if_a_running_cluster_has_a_copy(self) -> None:
         cluster, token = self.start_cluster_with_message(3)

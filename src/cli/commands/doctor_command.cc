@@ -16,7 +16,7 @@
 #include "base/os/read_file.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/args/value_parsers.h"
-#include "cli/cluster/examine_node.h"
+#include "cli/cluster/examine_nodes.h"
 #include "cli/commands/program.h"
 #include "cli/context/admin_socket.h"
 #include "cli/context/node_settings.h"
@@ -128,15 +128,9 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
     return ExitCode::refused;
   }
   const auto deadline = std::chrono::steady_clock::now() + context.timeout() / 2;
-  std::vector<std::future<NodeObservation>> examinations;
-  for (const v1::Node& node : status->nodes()) {
-    examinations.push_back(std::async(std::launch::async, examine_node, node, std::cref(*status), deadline));
-  }
+  auto examination = std::async(std::launch::async, examine_nodes, std::cref(*status), deadline);
   const std::vector<Finding> task_findings = fetch_task_findings(context, *admin);
-  std::vector<NodeObservation> nodes;
-  for (auto& examination : examinations) {
-    nodes.push_back(examination.get());
-  }
+  const std::vector<NodeObservation> nodes = examination.get();
   if (const auto removal =
           status->writable() ? std::nullopt : health::diagnose_removal(nodes, status->node_id())) {
     print_finding(*removal, context.json());

@@ -1,0 +1,225 @@
+#include "cli/cluster/examine_nodes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <future>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/hex.h"
+#include "base/net/address.h"
+#include "base/net/host_resolver.h"
+#include "base/net/web_address.h"
+#include "health/node_probe.h"
+
+namespace parley::cli {
+namespace {
+
+using health::StrayAddress;
+
+// The result of probing one address.
+struct AddressProbe {
+  bool is_open = false;
+  std::vector<StrayAddress> strays{};
+};
+
+// An address that is not known yet has port 0. For example, a node that has never run has not announced its
+// client and web addresses.
+struct MemberAddresses {
+  base::Address clients;
+  base::Address peers;
+  base::Address web_app;
+
+  explicit MemberAddresses(const v1::Node& node)
+      : clients(base::parse_address(node.client_addr()).value_or(base::Address())),
+        peers(base::parse_address(node.peer_addr()).value_or(base::Address())),
+        web_app(base::parse_web_address(node.http_addr()).value_or(base::WebAddress()).host_port) {}
+
+  // Returns true if `address` is a loopback address but the peer address is not. Then `address` refers to a
+  // container's published port or to a proxy on the member's machine, which cannot be reached from here.
+  [[nodiscard]] bool is_private_to_machine(const base::Address& address) const {
+    return address.is_loopback() && !peers.is_loopback();
+  }
+};
+
+bool accepts_connection(const base::Address& address, tls::BlockingConnection::Time deadline) {
+  return address.port != 0 &&
+         tls::BlockingConnection::connect(address, deadline, std::chrono::seconds(1)).has_value();
+}
+
+// Returns the hash of the CA that a node presents on its peer port, or an empty string after a failure. This
+// function uses the same handshake as a joining machine, because every other handshake on that port needs a
+// client certificate. Nothing is sent after the handshake.
+std::string read_ca_fingerprint(const base::Address& peers, tls::BlockingConnection::Time deadline) {
+  auto connection = tls::BlockingConnection::connect(peers, deadline, std::chrono::seconds(1));
+  return connection && connection->start_tls(tls::Context::for_join(), {})
+             ? base::to_hex(connection->stream().presented_ca_fingerprint())
+             : std::string();
+}
+
+// If the local node has no contact with `node`, returns another member that is running at the same peer
+// address, or null if there is none. Two members share an address if a machine has lost its data, and has
+// joined again under a new node id.
+const v1::Node* find_new_owner_of_address(const v1::Node& node, const v1::GetStatusResponse& status) {
+  const auto is_running = [&status](const v1::Node& member) {
+    return member.healthy() || member.id() == status.node_id();
+  };
+  const auto found = std::ranges::find_if(status.nodes(), [&](const v1::Node& other) {
+    return is_running(other) && other.peer_addr() == node.peer_addr();
+  });
+  return is_running(node) || node.peer_addr().empty() || found == status.nodes().end() ? nullptr : &*found;
+}
+
+// Describes an address at which a node did not respond. Port 0 stands for an address that is not known yet.
+std::string describe_closed_address(const base::Address& address, tls::BlockingConnection::Time deadline) {
+  if (address.port == 0) {
+    return "(not known yet)";
+  }
+  // A lookup that has not finished by the deadline proves nothing about the name.
+  const auto resolved = base::HostResolver().resolve(address.host, deadline);
+  const bool is_unknown_name =
+      !resolved && resolved.error() == base::HostResolver::ResolveError::no_such_host;
+  return base::to_string(address) + (is_unknown_name ? " (the host name cannot be resolved)" : "");
+}
+
+// Returns true if `report` comes from a node that has this cluster's data, but is no longer a member. Returns
+// false if the local node does not accept writes, because its list of members may then be out of date.
+bool is_from_removed_node(const std::optional<health::NodeReport>& report,
+                          const v1::GetStatusResponse& status) {
+  return status.writable() && report && report->node_id && !report->lacks_our_data() &&
+         std::ranges::count(status.nodes(), *report->node_id, &v1::Node::id) == 0;
+}
+
+// Resolves `address`, and probes each resulting IP address that does not belong to a member's peer address.
+// Returns those at which a removed node responds. If `address` resolves to no member, also returns the other
+// IP addresses. If it does resolve to a member, the other IP addresses may be that member's, for example for
+// IPv6.
+std::vector<StrayAddress> probe_outside_hosts(const char* flag, const base::Address& address,
+                                              const v1::GetStatusResponse& status,
+                                              tls::BlockingConnection::Time deadline) {
+  base::HostResolver resolver;
+  const auto resolve = [&](const base::Address& at) {
+    const base::HostResolver::Addresses none;
+    return at.port == 0 ? none : resolver.resolve(at.host, deadline).value_or(none);
+  };
+  auto hosts = resolve(address);
+  bool leads_to_member = false;
+  for (const v1::Node& member : status.nodes()) {
+    for (const std::string& host : resolve(MemberAddresses(member).peers)) {
+      leads_to_member = std::erase(hosts, host) > 0 || leads_to_member;
+    }
+  }
+  std::vector<StrayAddress> strays;
+  for (const std::string& host : hosts) {
+    const auto report = health::probe_node(
+        {.client = base::to_string(base::Address{host, address.port})}, status.cluster_id(),
+        std::min(deadline, std::chrono::steady_clock::now() + std::chrono::seconds(1)));
+    const auto removed_node_id = is_from_removed_node(report, status) ? report->node_id : std::nullopt;
+    if (removed_node_id || !leads_to_member) {
+      strays.push_back({flag, base::to_string(address), host, removed_node_id});
+    }
+  }
+  return strays;
+}
+
+AddressProbe probe_web_address(const base::Address& address, const v1::GetStatusResponse& status,
+                               tls::BlockingConnection::Time deadline) {
+  return {.is_open = accepts_connection(address, deadline),
+          .strays = probe_outside_hosts("--advertise-http", address, status, deadline)};
+}
+
+// Adds the result of probing one of a member's addresses to `observation`, whose `report` must already be
+// set.
+void record_probe(const char* flag, const base::Address& address, AddressProbe probe,
+                  tls::BlockingConnection::Time deadline, health::NodeObservation& observation) {
+  // A host at which no removed node responds may be a proxy. Report such a host only if the member is running
+  // but does not respond at this address.
+  const bool is_running = observation.report || observation.is_in_contact;
+  if (probe.is_open || !is_running) {
+    std::erase_if(probe.strays, [](const StrayAddress& stray) { return !stray.removed_node_id; });
+  }
+  if (!probe.is_open && probe.strays.empty()) {
+    observation.closed_ports.push_back(
+        fmt::format("{} {}", flag, describe_closed_address(address, deadline)));
+  }
+  std::ranges::move(probe.strays, std::back_inserter(observation.stray_addresses));
+}
+
+// `web_probe` is the probe of the member's web address. It is invalid if that address cannot be probed.
+health::NodeObservation examine_node(const v1::Node& node, const v1::GetStatusResponse& status,
+                                     const std::shared_future<AddressProbe>& web_probe,
+                                     tls::BlockingConnection::Time deadline) {
+  // The probes below cannot distinguish two members at one address, so they would mistake the address's new
+  // owner for `node`.
+  if (const v1::Node* const owner = find_new_owner_of_address(node, status)) {
+    return {.id = node.id(),
+            .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
+            .closed_ports = {fmt::format("--peer {}, which node {} now uses", node.peer_addr(), owner->id())},
+            .is_address_taken = true};
+  }
+  const MemberAddresses at(node);
+  auto is_peer_port_open = std::async(std::launch::async, accepts_connection, at.peers, deadline);
+  auto client_strays = std::async(std::launch::async, [&] {
+    return at.is_private_to_machine(at.clients)
+               ? std::vector<StrayAddress>()
+               : probe_outside_hosts("--advertise-client", at.clients, status, deadline);
+  });
+  health::NodeObservation observation{
+      .id = node.id(),
+      .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
+      .is_in_contact = node.healthy(),
+      .report = health::probe_node({node.client_addr(), node.peer_addr(), node.http_addr()},
+                                   status.cluster_id(), deadline)};
+  if (is_from_removed_node(observation.report, status)) {
+    observation.report.reset();
+  }
+  if (observation.report && observation.report->certificate_left_s) {
+    auto connection = tls::BlockingConnection::connect(at.clients, deadline);
+    if (connection && connection->start_tls(tls::Context::for_unverified_client(), at.web_app.host) &&
+        !connection->stream().peer_matches_host(at.web_app.host)) {
+      observation.report->uncovered_host_name = at.web_app.host;
+    }
+    observation.report->ca_fingerprint_hex = read_ca_fingerprint(at.peers, deadline);
+  }
+  record_probe("--client", at.clients, {observation.report.has_value(), client_strays.get()}, deadline,
+               observation);
+  record_probe("--peer", at.peers, {is_peer_port_open.get()}, deadline, observation);
+  if (web_probe.valid()) {
+    record_probe("--http", at.web_app, web_probe.get(), deadline, observation);
+  }
+  return observation;
+}
+
+}  // namespace
+
+std::vector<health::NodeObservation> examine_nodes(const v1::GetStatusResponse& status,
+                                                   tls::BlockingConnection::Time deadline) {
+  // The members often share one web address. It is probed only once, because simultaneous probes can overflow
+  // a proxy's listen queue, and the proxy would then seem to be down.
+  std::map<base::Address, std::shared_future<AddressProbe>> web_probes;
+  std::vector<std::future<health::NodeObservation>> examinations;
+  for (const v1::Node& node : status.nodes()) {
+    std::shared_future<AddressProbe> web_probe;
+    if (const MemberAddresses at(node); !at.is_private_to_machine(at.web_app)) {
+      if (!web_probes.contains(at.web_app)) {
+        web_probes[at.web_app] =
+            std::async(std::launch::async, probe_web_address, at.web_app, std::cref(status), deadline);
+      }
+      web_probe = web_probes.at(at.web_app);
+    }
+    examinations.push_back(std::async(std::launch::async, examine_node, std::cref(node), std::cref(status),
+                                      web_probe, deadline));
+  }
+  std::vector<health::NodeObservation> observations;
+  std::ranges::transform(examinations, std::back_inserter(observations),
+                         [](auto& examination) { return examination.get(); });
+  return observations;
+}
+
+}  // namespace parley::cli
