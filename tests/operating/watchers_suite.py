@@ -84,12 +84,12 @@ class Watchers(ProgramTest):
                 cost_per_watch(lambda: (clients.send(members[0].destination, 1), clients.wait())) for _ in range(10)
             )
         # The node's watch thread queues heartbeats one by one, and its network thread writes whatever is queued when it
-        # runs. If the network thread ran after each heartbeat, the count of writes would measure the scheduler.
+        # runs. If the network thread ran after each heartbeat, the writes would depend on the kernel's scheduling.
         prevent_preemption_on_wakeup(cluster.running[1].pid)
         connections = len(members) // 10
         with WatchClients(cluster, 1, connections) as clients:
-            # Open one watch on each connection at a time. The pause exceeds one tick of the node's HeartbeatSchedule,
-            # so a connection's heartbeats are due together only if the node groups them.
+            # Open the watches in ten rounds, one per connection in each round. The rounds are more than one tick of the
+            # node's HeartbeatSchedule apart, so a connection's heartbeats coincide only if the node groups them.
             for first in range(0, len(members), connections):
                 clients.open(members[first : first + connections])
                 time.sleep(0.03)

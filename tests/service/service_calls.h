@@ -1,6 +1,6 @@
-// Calls the unary methods of a Service that a test has created itself, and waits for their responses. For the
-// service of an Api, use Api::call() unless the call needs a special CallContext. Used only on the test's
-// thread.
+// Calls the unary methods of a Service that a test has created itself, and waits for their responses. A test
+// that uses the Api helper should prefer Api::call(), unless the call needs a special CallContext. Used only
+// on the test's thread.
 #pragma once
 
 #include <gtest/gtest.h>

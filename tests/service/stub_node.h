@@ -1,5 +1,6 @@
-// StubNode is a ChatNode that ignores every request and never calls a callback. A test derives from it and
-// overrides the methods that it needs. StubNode has no state, so any thread may use it.
+// StubNode is a ChatNode that ignores every request and never calls a callback. Only blobs() differs: it
+// aborts the process. A test derives from StubNode and overrides the methods that it needs. StubNode has no
+// state, so any thread may use it.
 #pragma once
 
 #include <cstdint>

@@ -22,8 +22,8 @@ inline constexpr std::array<std::string_view, 6> kChangedDespiteRefusal = {
     "state.hash_position",    // The position that the hash belongs to.
 };
 
-// Returns all rows of the state as sorted text. Leaves out those columns, the stored results, and the rows
-// that record failed logins: the `guess` table and the audit rows with action 7
+// Returns all rows of the state as sorted text. Leaves out kChangedDespiteRefusal, the stored results, and
+// the rows that record failed logins: the `guess` table and the audit rows with action 7
 // (AuditAction::wrong_password).
 inline std::vector<std::string> rows_unaffected_by_refusals(const SQLite::Database& state) {
   std::vector<std::string> tables;

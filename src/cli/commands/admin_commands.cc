@@ -366,7 +366,7 @@ void add_chat_setup_commands(Command& admin, const AdminArgsPtr& args) {
   set_handler(naming, with_rpc_helper(args, show_or_set_chat_name));
 
   Command& defaults =
-      add_command(admin, "default-room", "Have people join a room automatically, or list the default rooms",
+      add_command(admin, "default-room", "Make users join a room automatically, or list the default rooms",
                   "parley admin default-room general");
   defaults.arguments = {{.name = "ROOM",
                          .arity = Arity::optional,

@@ -56,9 +56,9 @@ bool may_skip_host_check(const Request& request) {
          request.has_header("sec-fetch-site");
 }
 
-// Returns true if the origin's host is an IP address other than loopback. Except in a CORS preflight, check()
-// accepts such an origin even if it differs from an allowed Host header. The two differ behind a proxy that
-// rewrites Host, such as nginx. Accepting the origin is safe for two reasons:
+// Returns true if the origin's host is an IP address other than loopback. If the Host header is allowed,
+// check() accepts such an origin even if the two differ, except in a CORS preflight. They differ behind a
+// proxy that rewrites Host, such as nginx. Accepting the origin is safe for two reasons:
 // - DNS rebinding cannot affect an IP address.
 // - A page from another server cannot call the API. The API's content types make the browser send a preflight
 //   first, and check() rejects that preflight.

@@ -56,9 +56,10 @@ Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver, 
                        (response->granted || term <= lowest_term));
   }
   // The model checker explores a step only if the acting node's term is at least `open_term` afterwards. Most
-  // messages cannot raise the receiver's term above their own, so they are obsolete if their term is below
-  // `open_term`. A TimeoutNow of term T is an exception, because it starts an election in term T + 1. It is
-  // kept if T + 1 is at least `open_term`, unless the receiver is permanently past term T.
+  // messages cannot raise the receiver's term above the message's term, so they are no longer current if that
+  // term is below `open_term`. A TimeoutNow of term T is an exception, because it starts an election in term
+  // T + 1. It is kept if T + 1 is at least `open_term`, unless the receiver's term would exceed T even after
+  // a crash.
   if (has_body<raft::TimeoutNow>(message)) {
     return obsolete_if(term < lowest_term || term + 1 < open_term);
   }

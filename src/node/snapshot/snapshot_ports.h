@@ -21,8 +21,8 @@ class SnapshotPorts {
   [[nodiscard]] virtual bool compact(const raft::CompactionPoint& point) = 0;
   // Asks the disk thread to continue the log in a new segment. Returns false if its queue is full.
   [[nodiscard]] virtual bool start_new_segment() { return true; }
-  // Returns the index up to which the log can be compacted while keeping its newest segment files, whose
-  // sizes must add up to at least `size_bytes`. Returns none if the whole log is smaller than that.
+  // Returns the highest index up to which the log can be compacted while keeping at least `size_bytes` in
+  // whole segment files. Returns index 0 if the log is smaller than that.
   [[nodiscard]] virtual raft::Index compaction_limit_keeping(std::uint64_t size_bytes) = 0;
   // Queues a job for the snapshot thread. If the queue is full, returns false and leaves `job` unchanged.
   [[nodiscard]] virtual bool submit_snapshot_job(SnapshotJob& job) = 0;

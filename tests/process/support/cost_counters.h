@@ -18,7 +18,7 @@ struct CostCounters {
   std::atomic<std::uint64_t> write_backs;     // Calls of sync_file_range().
   std::atomic<std::uint64_t> folder_syncs;    // Calls of fsync() and syncfs(), which mostly sync folders.
   std::atomic<std::uint64_t> metadata_calls;  // Calls of open(), rename(), unlink() and fcntl64().
-  std::atomic<std::uint64_t> socket_writes;   // The sends among `socket_calls`.
+  std::atomic<std::uint64_t> socket_writes;   // Calls of send() and sendmsg(), also in `socket_calls`.
 };
 
 inline constexpr const char* kCostCountersVariable = "PARLEY_TEST_COST_PAGE";

@@ -19,7 +19,7 @@ export function RecoveryCodes({
       "Save your codes first, because they can't be shown again. Then choose “I've saved my codes”.",
     ),
   );
-  // Make the browser warn the user before a reload or closing the tab loses the codes.
+  // Reloading or closing the tab would lose the codes, so make the browser ask first.
   useLayoutEffect(() => {
     const warn = (event: BeforeUnloadEvent): void => event.preventDefault();
     window.addEventListener('beforeunload', warn);

@@ -194,7 +194,7 @@ export function NewRoom() {
         {admin && (
           <Switch
             label="Default room"
-            hint="Everyone joins it now, and so does everyone who creates an account later. Bots and disabled accounts are skipped."
+            hint="Everyone joins it within moments, and so does everyone who creates an account later. Bots and disabled accounts are skipped."
             on={isDefault}
             change={setDefault}
           />
