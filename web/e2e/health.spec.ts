@@ -22,7 +22,9 @@ test('an admin sees which node is down and what to do, on a phone in both themes
   await expect(nodes.last()).toContainText('Not responding');
   await expect(nodes.first()).toContainText(/free of \d.*Version \d/u);
   await expect(findings.first()).toContainText('Problem');
-  await expect(findings.filter({ hasText: 'Node 3 does not respond' })).toContainText('What to do: Start it');
+  await expect(findings.filter({ hasText: 'Node 3 does not respond' })).toContainText(
+    'What to do: Start the node',
+  );
   await expect(health).toContainText('No backups are scheduled.');
   await health.getByRole('button', { name: 'Copy systemctl start parleyd' }).click();
   await expect(health).toContainText('Copied.');
