@@ -186,9 +186,8 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
   // A node aborts if a majority of the voters has restarted from old copies of their data. The observer
   // cannot see why a node has stopped, so the remedy always warns against wiping the node.
   constexpr const char* kStartAndReadLog =
-      "start the node; if it stops again and logs \"do not wipe this node\", keep its data and do not "
-      "replace "
-      "or remove the node (see the manual's page \"Troubleshoot\")";
+      "start the node; if it stops again and logs \"do not wipe this node\", keep its data and "
+      "do not replace or remove the node (see the manual's page \"Troubleshoot\")";
   if (is_ca_rotating) {
     return fmt::format(
         "{}; if its machine is lost, run parley cluster remove {}, because the CA rotation waits for every "
@@ -335,7 +334,7 @@ Finding diagnose_non_member(const std::string& trouble) {
 std::optional<Finding> diagnose_removal(const std::vector<NodeObservation>& nodes, std::uint32_t self) {
   bool is_omitted = false;
   for (const NodeObservation& node : nodes) {
-    // Only a node that accepts writes is likely to know the current members.
+    // A node that does not accept writes may be cut off, so its list of members may be out of date.
     if (node.report && node.report->is_writable && !node.report->lacks_our_data() &&
         !node.report->member_ids.empty()) {
       if (std::ranges::count(node.report->member_ids, self) > 0) {

@@ -14,10 +14,6 @@
 namespace parley::health {
 namespace {
 
-base::Address address_or_none(const std::string& text) {
-  return base::parse_address(text).value_or(base::Address());
-}
-
 // Copies the body of /readyz into `report`. A node counts as ready only if the body says so.
 void parse_readiness(const std::string& body, NodeReport& report) {
   report.is_ready = false;
@@ -53,18 +49,33 @@ void parse_node_ids(std::string_view metrics, NodeReport& report) {
 
 }  // namespace
 
+base::Address NodeAddresses::client_address() const {
+  return base::parse_address(client).value_or(base::Address());
+}
+
+base::Address NodeAddresses::peer_address() const {
+  return base::parse_address(peer).value_or(base::Address());
+}
+
+base::Address NodeAddresses::web_address() const {
+  return base::parse_web_address(web_app).value_or(base::WebAddress()).host_port;
+}
+
 bool NodeAddresses::are_all_loopback() const {
-  return address_or_none(client).is_loopback() && address_or_none(peer).is_loopback() &&
-         base::parse_web_address(web_app).value_or(base::WebAddress()).host_port.is_loopback();
+  return client_address().is_loopback() && peer_address().is_loopback() && web_address().is_loopback();
 }
 
 bool NodeAddresses::hides_client_port() const {
-  return address_or_none(client).is_loopback() && !address_or_none(peer).is_loopback();
+  return client_address().is_loopback() && !peer_address().is_loopback();
+}
+
+bool NodeAddresses::hides_web_port() const {
+  return web_address().is_loopback() && !peer_address().is_loopback();
 }
 
 std::optional<NodeReport> probe_node(const NodeAddresses& addresses, const std::string& cluster_id,
                                      std::chrono::steady_clock::time_point deadline) {
-  const base::Address address = address_or_none(addresses.client);
+  const base::Address address = addresses.client_address();
   if (address.port == 0) {
     return std::nullopt;
   }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "base/net/address.h"
 #include "health/node_report.h"
 
 namespace parley::health {
@@ -16,12 +17,21 @@ struct NodeAddresses {
   std::string peer;
   std::string web_app;
 
+  // These three functions return an address with port 0 if the node has not announced that address.
+  [[nodiscard]] base::Address client_address() const;
+  [[nodiscard]] base::Address peer_address() const;
+  [[nodiscard]] base::Address web_address() const;
+
   // Returns true if all three addresses are loopback addresses. The checks then do not warn about missing
   // TLS.
   [[nodiscard]] bool are_all_loopback() const;
   // Returns true if the node's client address is a loopback address, but its peer address is not. Another
   // machine that dialled that client address would connect to itself, and not to this node.
   [[nodiscard]] bool hides_client_port() const;
+  // Returns true if the node's web address is a loopback address, but its peer address is not. The web
+  // address then refers to a container's published port or to a proxy, which only the node's own machine can
+  // reach.
+  [[nodiscard]] bool hides_web_port() const;
 };
 
 // Fetches a node's metrics and builds a report from them. Returns nullopt if the node has no client address,

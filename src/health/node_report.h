@@ -55,7 +55,8 @@ struct NodeReport {
 // repeats it and adds its cause, as in "no leader: ...".
 [[nodiscard]] std::string describe_problems(const NodeReport& report);
 
-// An address that a member advertises, but that leads to a host which is not the peer host of any member.
+// A client or web address that a member advertises, and that resolves to an IP address at which no member has
+// its peer port. For example, a DNS record may still name a machine that was removed from the cluster.
 struct StrayAddress {
   std::string flag;     // "--advertise-http" or "--advertise-client".
   std::string address;  // For example, "chat.example.org:443".

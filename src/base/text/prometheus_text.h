@@ -7,7 +7,8 @@
 
 namespace parley::base {
 
-// Returns the value of the metric `name`, which must have no labels, or nullopt if the metric is missing.
+// Returns the value of the metric `name`, or nullopt if the metric is missing. If the metric has labels,
+// `name` must include them exactly as the text has them, as in `parley_peer_healthy{node="2"}`.
 [[nodiscard]] std::optional<double> find_metric(std::string_view text, std::string_view name);
 
 // Returns the value of the first label of the metric `name`, or an empty string if the metric is missing.

@@ -15,7 +15,6 @@
 #include "base/hex.h"
 #include "base/net/address.h"
 #include "base/net/host_resolver.h"
-#include "base/net/web_address.h"
 #include "health/node_probe.h"
 
 namespace parley::cli {
@@ -23,30 +22,14 @@ namespace {
 
 using health::StrayAddress;
 
-// The result of probing one address.
 struct AddressProbe {
-  bool is_open = false;
-  std::vector<StrayAddress> strays{};
+  bool is_open = false;                // Something responded at the address.
+  std::vector<StrayAddress> strays{};  // The result of probe_outside_hosts().
 };
 
-// An address that is not known yet has port 0. For example, a node that has never run has not announced its
-// client and web addresses.
-struct MemberAddresses {
-  base::Address clients;
-  base::Address peers;
-  base::Address web_app;
-
-  explicit MemberAddresses(const v1::Node& node)
-      : clients(base::parse_address(node.client_addr()).value_or(base::Address())),
-        peers(base::parse_address(node.peer_addr()).value_or(base::Address())),
-        web_app(base::parse_web_address(node.http_addr()).value_or(base::WebAddress()).host_port) {}
-
-  // Returns true if `address` is a loopback address but the peer address is not. Then `address` refers to a
-  // container's published port or to a proxy on the member's machine, which cannot be reached from here.
-  [[nodiscard]] bool is_private_to_machine(const base::Address& address) const {
-    return address.is_loopback() && !peers.is_loopback();
-  }
-};
+health::NodeAddresses addresses_of(const v1::Node& node) {
+  return {node.client_addr(), node.peer_addr(), node.http_addr()};
+}
 
 bool accepts_connection(const base::Address& address, tls::BlockingConnection::Time deadline) {
   return address.port != 0 &&
@@ -81,7 +64,7 @@ std::string describe_closed_address(const base::Address& address, tls::BlockingC
   if (address.port == 0) {
     return "(not known yet)";
   }
-  // A lookup that has not finished by the deadline proves nothing about the name.
+  // Blame the host name only if DNS says that it does not exist, and not if the lookup timed out.
   const auto resolved = base::HostResolver().resolve(address.host, deadline);
   const bool is_unknown_name =
       !resolved && resolved.error() == base::HostResolver::ResolveError::no_such_host;
@@ -111,7 +94,7 @@ std::vector<StrayAddress> probe_outside_hosts(const char* flag, const base::Addr
   auto hosts = resolve(address);
   bool leads_to_member = false;
   for (const v1::Node& member : status.nodes()) {
-    for (const std::string& host : resolve(MemberAddresses(member).peers)) {
+    for (const std::string& host : resolve(addresses_of(member).peer_address())) {
       leads_to_member = std::erase(hosts, host) > 0 || leads_to_member;
     }
   }
@@ -151,7 +134,8 @@ void record_probe(const char* flag, const base::Address& address, AddressProbe p
   std::ranges::move(probe.strays, std::back_inserter(observation.stray_addresses));
 }
 
-// `web_probe` is the probe of the member's web address. It is invalid if that address cannot be probed.
+// `web_probe` is the probe of the member's web address. It is an empty future if this machine cannot reach
+// that address (see hides_web_port()).
 health::NodeObservation examine_node(const v1::Node& node, const v1::GetStatusResponse& status,
                                      const std::shared_future<AddressProbe>& web_probe,
                                      tls::BlockingConnection::Time deadline) {
@@ -163,35 +147,34 @@ health::NodeObservation examine_node(const v1::Node& node, const v1::GetStatusRe
             .closed_ports = {fmt::format("--peer {}, which node {} now uses", node.peer_addr(), owner->id())},
             .is_address_taken = true};
   }
-  const MemberAddresses at(node);
-  auto is_peer_port_open = std::async(std::launch::async, accepts_connection, at.peers, deadline);
+  const health::NodeAddresses at = addresses_of(node);
+  auto is_peer_port_open = std::async(std::launch::async, accepts_connection, at.peer_address(), deadline);
   auto client_strays = std::async(std::launch::async, [&] {
-    return at.is_private_to_machine(at.clients)
+    return at.hides_client_port()
                ? std::vector<StrayAddress>()
-               : probe_outside_hosts("--advertise-client", at.clients, status, deadline);
+               : probe_outside_hosts("--advertise-client", at.client_address(), status, deadline);
   });
-  health::NodeObservation observation{
-      .id = node.id(),
-      .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
-      .is_in_contact = node.healthy(),
-      .report = health::probe_node({node.client_addr(), node.peer_addr(), node.http_addr()},
-                                   status.cluster_id(), deadline)};
+  health::NodeObservation observation{.id = node.id(),
+                                      .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
+                                      .is_in_contact = node.healthy(),
+                                      .report = health::probe_node(at, status.cluster_id(), deadline)};
   if (is_from_removed_node(observation.report, status)) {
     observation.report.reset();
   }
   if (observation.report && observation.report->certificate_left_s) {
-    auto connection = tls::BlockingConnection::connect(at.clients, deadline);
-    if (connection && connection->start_tls(tls::Context::for_unverified_client(), at.web_app.host) &&
-        !connection->stream().peer_matches_host(at.web_app.host)) {
-      observation.report->uncovered_host_name = at.web_app.host;
+    const std::string web_host = at.web_address().host;
+    auto connection = tls::BlockingConnection::connect(at.client_address(), deadline);
+    if (connection && connection->start_tls(tls::Context::for_unverified_client(), web_host) &&
+        !connection->stream().peer_matches_host(web_host)) {
+      observation.report->uncovered_host_name = web_host;
     }
-    observation.report->ca_fingerprint_hex = read_ca_fingerprint(at.peers, deadline);
+    observation.report->ca_fingerprint_hex = read_ca_fingerprint(at.peer_address(), deadline);
   }
-  record_probe("--client", at.clients, {observation.report.has_value(), client_strays.get()}, deadline,
-               observation);
-  record_probe("--peer", at.peers, {is_peer_port_open.get()}, deadline, observation);
+  record_probe("--client", at.client_address(), {observation.report.has_value(), client_strays.get()},
+               deadline, observation);
+  record_probe("--peer", at.peer_address(), {is_peer_port_open.get()}, deadline, observation);
   if (web_probe.valid()) {
-    record_probe("--http", at.web_app, web_probe.get(), deadline, observation);
+    record_probe("--http", at.web_address(), web_probe.get(), deadline, observation);
   }
   return observation;
 }
@@ -206,12 +189,13 @@ std::vector<health::NodeObservation> examine_nodes(const v1::GetStatusResponse& 
   std::vector<std::future<health::NodeObservation>> examinations;
   for (const v1::Node& node : status.nodes()) {
     std::shared_future<AddressProbe> web_probe;
-    if (const MemberAddresses at(node); !at.is_private_to_machine(at.web_app)) {
-      if (!web_probes.contains(at.web_app)) {
-        web_probes[at.web_app] =
-            std::async(std::launch::async, probe_web_address, at.web_app, std::cref(status), deadline);
+    if (const health::NodeAddresses at = addresses_of(node); !at.hides_web_port()) {
+      const base::Address address = at.web_address();
+      if (!web_probes.contains(address)) {
+        web_probes[address] =
+            std::async(std::launch::async, probe_web_address, address, std::cref(status), deadline);
       }
-      web_probe = web_probes.at(at.web_app);
+      web_probe = web_probes.at(address);
     }
     examinations.push_back(std::async(std::launch::async, examine_node, std::cref(node), std::cref(status),
                                       web_probe, deadline));
