@@ -10,19 +10,12 @@ import { AdminService } from '../src/gen/parley/v1/on_demand_pb';
 import { kLatitude, withExif } from '../test/exif';
 import type { Api } from './support/api';
 import { audit } from './support/axe';
+import { kDarkPhone, kReducedMotion } from './support/devices';
 import { chart } from './support/drawing';
 import { expect, test, type ChatPage } from './support/test';
 
 test.use({ clusterOptions: { nodes: 5, proxied: false } });
 
-const kCalm = { reducedMotion: 'reduce' } as const;
-const kPhone = {
-  ...kCalm,
-  viewport: { width: 390, height: 760 },
-  hasTouch: true,
-  isMobile: true,
-  colorScheme: 'dark',
-} as const;
 const kNotes = { name: 'הערות <b>.txt', mimeType: 'text/plain', buffer: Buffer.from('<script>Grüße') };
 
 // An animation with two frames of 200 by 150 pixels.
@@ -76,8 +69,8 @@ test('pasted, dropped and photographed files can be viewed, opened and saved thr
 }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const [anns, bens] = await Promise.all([
-    open({ as: ann, ...kCalm }),
-    open({ as: ben, node: 2, ...kPhone }),
+    open({ as: ann, ...kReducedMotion }),
+    open({ as: ben, node: 2, ...kDarkPhone }),
   ]);
   const { page } = anns;
   await anns.open(ben.name);
@@ -137,7 +130,7 @@ test('pasted, dropped and photographed files can be viewed, opened and saved thr
 
 test('a file opens when its link has expired', async ({ open, person, consoles }) => {
   const ann = await person('ann');
-  const chat = await open({ as: ann, ...kCalm });
+  const chat = await open({ as: ann, ...kReducedMotion });
   const { page } = chat;
   await chat.open(ann.name);
   await chat.attach(kNotes);
@@ -165,7 +158,7 @@ test('the outbox keeps a file while offline, and does not send cancelled or over
 }) => {
   await (await cluster.admin()).client(AdminService).setFileLimits({ fileBytes: 1_000n });
   const ann = await person('ann');
-  const chat = await open({ as: ann, host: 'localhost', ...kCalm });
+  const chat = await open({ as: ann, host: 'localhost', ...kReducedMotion });
   const { page } = chat;
   await chat.open(ann.name);
   // Retry, because the web app accepts any file if the limits take too long to load.
@@ -219,7 +212,7 @@ test('the web app warns before closing with files that are not yet in the outbox
 
 test('a picture larger than the window can be seen at its own size', async ({ open, person }) => {
   const ann = await person('ann');
-  const chat = await open({ as: ann, ...kCalm, viewport: { width: 600, height: 500 } });
+  const chat = await open({ as: ann, ...kReducedMotion, viewport: { width: 600, height: 500 } });
   const { page } = chat;
   await chat.open(ann.name);
   await chat.attach({ name: 'wide.png', mimeType: 'image/png', buffer: await chart(page) });
@@ -241,7 +234,7 @@ test('on a phone a narrow picture is centered in its bubble, and the upload prog
   consoles,
 }) => {
   const ann = await person('ann');
-  const chat = await open({ as: ann, ...kPhone, viewport: { width: 340, height: 700 } });
+  const chat = await open({ as: ann, ...kDarkPhone, viewport: { width: 340, height: 700 } });
   const { page } = chat;
   const middleOf = (element: Locator): Promise<number[]> =>
     element.evaluate((each) => {
@@ -274,7 +267,7 @@ test('a strip is shown whole, a white drawing is visible, an animation is not fl
   person,
 }) => {
   const ann = await person('ann');
-  const chat = await open({ as: ann, ...kCalm, locale: 'en-US' });
+  const chat = await open({ as: ann, ...kReducedMotion, locale: 'en-US' });
   const { page } = chat;
   // A picture whose left half is white and whose right half is transparent.
   const halfWhite = async (width: number, height: number): Promise<Buffer> => {
@@ -329,7 +322,7 @@ test('people and rooms have pictures, and a file can be deleted', async ({ open,
   const [ann, ben] = [await cluster.admin(), await person('ben')];
   await ann.makeRoom('gallery', [ben]);
   await ann.send(ben.name, 'hello');
-  const [anns, bens] = await Promise.all([open({ as: ann, ...kCalm }), open({ as: ben, node: 2 })]);
+  const [anns, bens] = await Promise.all([open({ as: ann, ...kReducedMotion }), open({ as: ben, node: 2 })]);
   const { page } = anns;
   const picture = { name: 'a.png', mimeType: 'image/png', buffer: await chart(page) };
   await anns.room('gallery').click();

@@ -2,6 +2,8 @@
 // `npm run e2e -- -g "NAME"` for one test.
 import { defineConfig } from '@playwright/test';
 
+import { kChromiumFlags } from '../test/chromium_flags';
+
 // Generous enough for a busy machine, so that a timeout indicates a real failure.
 const kExpect_ms = Number(process.env['PARLEY_E2E_TIMEOUT_MS'] ?? 30_000);
 const kTest_ms = 120_000;
@@ -13,19 +15,7 @@ const kFullBrowser = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
 const kFullBrowserSpecs =
   /\/(?:direct_messages|hostile_text|integrations|one_address|plain_http)\.spec\.ts$/u;
 
-const browserAt = (executablePath: string) => ({
-  launchOptions: {
-    executablePath,
-    args: [
-      '--no-sandbox',
-      '--disable-gpu',
-      '--disable-background-networking',
-      '--disable-component-update',
-      '--disable-sync',
-      '--no-first-run',
-    ],
-  },
-});
+const browserAt = (executablePath: string) => ({ launchOptions: { executablePath, args: kChromiumFlags } });
 
 export default defineConfig({
   testDir: '.',

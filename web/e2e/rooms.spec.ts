@@ -5,18 +5,10 @@ import { AccountService, MessageService } from '../src/gen/parley/v1/api_pb';
 import { Api } from './support/api';
 import { audit } from './support/axe';
 import { ChatPage } from './support/chat_page';
+import { kDarkPhone, kReducedMotion } from './support/devices';
 import { expect, test } from './support/test';
 
 test.use({ clusterOptions: { nodes: 3, proxied: true } });
-
-const kCalm = { reducedMotion: 'reduce' } as const;
-const kPhone = {
-  ...kCalm,
-  viewport: { width: 390, height: 760 },
-  hasTouch: true,
-  isMobile: true,
-  colorScheme: 'dark',
-} as const;
 
 const button = (within: Page | Locator, name: string | RegExp): Locator =>
   within.getByRole('button', { name, exact: true }).last();
@@ -42,8 +34,8 @@ test('a team sets up display names, a room and its members, and gets mentions an
   const [anna, dana, ben] = [await register('anna'), await register('dana'), await register('ben')];
   await dana.setProfile('דנה לוי', 'עיצוב, ימים א–ה');
   const [annas, bens] = await Promise.all([
-    open({ as: anna, ...kCalm }),
-    open({ as: ben, node: 2, ...kPhone }),
+    open({ as: anna, ...kReducedMotion }),
+    open({ as: ben, node: 2, ...kDarkPhone }),
   ]);
   await bens.showList();
   const { page } = annas;
@@ -124,8 +116,8 @@ test('messages can be replied to, edited, reacted to, pinned, found and deleted'
     .sendMessages({ messages: Array.from({ length: 200 }, (_, at) => ({ roomId, body: `note ${at}` })) });
   await ann.send(ben.name, 'Lunch at one?');
   const [anns, bens] = await Promise.all([
-    open({ as: ann, ...kCalm }),
-    open({ as: ben, node: 2, ...kPhone }),
+    open({ as: ann, ...kReducedMotion }),
+    open({ as: ben, node: 2, ...kDarkPhone }),
   ]);
   const { page } = anns;
   await anns.row(ben.name).click();
@@ -206,7 +198,7 @@ test('a reply in a room arrives once despite a lost response and a reload, and t
   const question = await ben.post(roomId, 'Who is on call?');
   const node = await cluster.leader();
   const other = await cluster.follower([node]);
-  const chat = await open({ as: ann, node, ...kCalm });
+  const chat = await open({ as: ann, node, ...kReducedMotion });
   await chat.page.keyboard.press('Control+k');
   await chat.switcher.getByRole('combobox').fill('#nig');
   await chat.page.keyboard.press('Enter');

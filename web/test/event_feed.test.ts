@@ -483,6 +483,12 @@ test('the cluster view switches to another node when its node dies', async () =>
   stop();
 });
 
+const startTwoNodeCluster = (): void => {
+  cluster = new FakeCluster(2);
+  for (const name of ['alice', 'bob']) cluster.addPerson(name);
+  browser = FakeBrowser.of(cluster);
+};
+
 // Kills the up-to-date node, so that reads go to the lagging node. Also makes all nodes unwritable, as in a
 // cluster that has lost its quorum.
 const failOverToLaggingNode = (): void => {
@@ -499,9 +505,7 @@ const heal = (): void => {
 };
 
 test('a conversation loaded from a lagging node is completed when the cluster recovers', async () => {
-  cluster = new FakeCluster(2);
-  for (const name of ['alice', 'bob']) cluster.addPerson(name);
-  browser = FakeBrowser.of(cluster);
+  startTwoNodeCluster();
   cluster.node(1).appliedTo = cluster.sendFrom('bob', 'alice', 'one').id;
   for (const body of ['two', 'three']) cluster.sendFrom('bob', 'alice', body);
   const tab = openTab();
@@ -520,9 +524,7 @@ test('a conversation loaded from a lagging node is completed when the cluster re
 });
 
 test('an older response rolls back neither the conversation list nor the unread counts', async () => {
-  cluster = new FakeCluster(2);
-  for (const name of ['alice', 'bob']) cluster.addPerson(name);
-  browser = FakeBrowser.of(cluster);
+  startTwoNodeCluster();
   cluster.node(1).appliedTo = cluster.sendFrom('bob', 'alice', 'one').id;
   const [, three] = ['two', 'three'].map((body) => cluster.sendFrom('bob', 'alice', body));
   const tab = openTab();
@@ -558,9 +560,7 @@ test('an older response rolls back neither the conversation list nor the unread 
 });
 
 test('an older response does not roll back an open conversation', async () => {
-  cluster = new FakeCluster(2);
-  for (const name of ['alice', 'bob']) cluster.addPerson(name);
-  browser = FakeBrowser.of(cluster);
+  startTwoNodeCluster();
   cluster.node(1).appliedTo = cluster.sendFrom('bob', 'alice', 'one').id;
   for (const body of ['two', 'three']) cluster.sendFrom('bob', 'alice', body);
   const before = openTab();
@@ -596,9 +596,7 @@ test('an older response does not roll back an open conversation', async () => {
 });
 
 test('an older response does not roll back the messages around a jump', async () => {
-  cluster = new FakeCluster(2);
-  for (const name of ['alice', 'bob']) cluster.addPerson(name);
-  browser = FakeBrowser.of(cluster);
+  startTwoNodeCluster();
   const ids = Array.from({ length: 200 }, (_, at) => cluster.sendFrom('alice', 'bob', String(at)).id);
   cluster.node(1).appliedTo = ids[60];
   const tab = openTab();

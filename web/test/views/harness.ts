@@ -9,6 +9,7 @@ import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { build } from 'vite';
+import { kChromiumFlags } from '../chromium_flags';
 
 const web = fileURLToPath(new URL('../../', import.meta.url));
 const kPolicy =
@@ -22,14 +23,6 @@ const kTypes: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
   '.webmanifest': 'application/manifest+json',
 };
-const kFlags = [
-  '--no-sandbox',
-  '--disable-gpu',
-  '--disable-background-networking',
-  '--disable-component-update',
-  '--disable-sync',
-  '--no-first-run',
-];
 
 export interface Harness {
   open(scene: string, options?: BrowserContextOptions): Promise<Page>;
@@ -75,7 +68,7 @@ export async function createHarness(): Promise<Harness> {
   const server = await serve(folder);
   const browser: Browser = await chromium.launch({
     executablePath: process.env['CHROMIUM'] ?? '/usr/bin/chromium-headless-shell',
-    args: kFlags,
+    args: kChromiumFlags,
   });
   const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   let messages: string[] = [];
