@@ -2,12 +2,11 @@
 // direct conversations, and in a room's preview.
 import { MessageService } from '../src/gen/parley/v1/api_pb';
 import { audit } from './support/axe';
+import { kPhone } from './support/devices';
 import { chart } from './support/drawing';
 import { expect, freshName, test } from './support/test';
 
 test.use({ clusterOptions: { nodes: 1, proxied: false } });
-
-const kPhone = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 
 test('a phone starts on Activity, with the conversations one tap away', async ({ open, person }) => {
   const [ann, ben] = await Promise.all([person('ann'), person('ben')]);
@@ -15,7 +14,7 @@ test('a phone starts on Activity, with the conversations one tap away', async ({
   const roomId = await ben.makeRoom(name, [ann]);
   await ben.post(roomId, `@${ann.name} the budget is due`);
   await ben.post(roomId, 'Which hall do we book?');
-  const chat = await open({ as: ann, reducedMotion: 'reduce', ...kPhone });
+  const chat = await open({ as: ann, ...kPhone });
   const { page } = chat;
   const tap = (label: string | RegExp): Promise<void> => page.getByRole('button', { name: label }).tap();
   const tab = (label: RegExp) => chat.list.getByRole('link', { name: label });
@@ -90,7 +89,7 @@ test('a reply in a direct conversation stays in its thread, and is not missed', 
   await ann.client(MessageService).deleteMessages({ messageIds: [threadId] });
   await press('New in a thread');
   await chat.expectThreadBodies(['In the drawer', 'Found it', 'Thanks', 'Put it back later']);
-  await expect(chat.thread).toContainText('You deleted the first message');
+  await expect(chat.thread).toContainText('The first message of this thread was deleted');
   await expect(page).toHaveTitle('Parley');
 });
 

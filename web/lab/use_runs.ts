@@ -1,4 +1,4 @@
-// Runs a trace under its own protocol and under Raft.
+// Fetches the simulated runs of a trace from the lab's server.
 import { useEffect, useState } from 'preact/hooks';
 
 import { errorMessage, fetchRun, type Run } from './api';

@@ -20,7 +20,7 @@ import { mentions } from './rooms/room_unread_counts';
 const kBatchDelay_ms = 400;
 const kReplayAge_ms = 120_000;
 const kMaxAwaitingItem = 100;
-const kMinSoundInterval_ms = 3_000; // The minimum time between two sounds.
+const kMinSoundInterval_ms = 3_000;
 
 // Returns a message's text without its Markdown syntax.
 export type PlainText = (body: string) => string | Promise<string>;
@@ -156,7 +156,7 @@ export class Notifier {
   }
 
   // Returns why a message deserves a notification:
-  // - 'activity': the message has an activity item, is a reply in a followed thread of a room, or is a
+  // - 'activity': the message has an unread activity item, is a reply in a followed thread of a room, or is a
   //   thread-only reply in a direct conversation.
   // - 'conversation': any other reason, for example that the conversation's notification level is 'all'.
   // Returns undefined if the message deserves no notification, or has been read meanwhile.

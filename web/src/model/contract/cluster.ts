@@ -1,4 +1,4 @@
-// The cluster's status, as the cluster view shows it.
+// The cluster's status, as the cluster view shows it. The status comes from one node, the reporting node.
 
 export interface ClusterNode {
   readonly id: number;
@@ -12,9 +12,9 @@ export interface ClusterNode {
   readonly lag: number; // The number of entries by which `matchIndex` is behind the commit index.
   readonly lastContactMs?: number;
   readonly healthy: boolean;
-  // Whether the node's disk is full, according to the node that supplied this view.
+  // Whether the node's disk is full, according to the reporting node.
   readonly diskFull?: boolean;
-  readonly isReporter: boolean; // Whether this is the node that reported the status.
+  readonly isReporter: boolean; // Whether this is the reporting node.
 }
 
 export interface LeaderChange {
@@ -30,13 +30,13 @@ export interface ClusterView {
   readonly leaderId: number; // Zero if there is no leader.
   readonly term: bigint;
   readonly commitIndex: bigint;
-  readonly appliedIndex: bigint; // The applied index of the node that supplied this view.
+  readonly appliedIndex: bigint; // The applied index of the reporting node.
   readonly writable: boolean;
   readonly disksFull?: boolean; // Too many nodes have full disks, so nothing new can be written.
-  readonly ageMs?: number;
+  readonly ageMs?: number; // How far the reporting node's state may be out of date.
   readonly writesPerSecond: readonly number[]; // Up to 60 samples, one per second, oldest first.
   readonly leaderChanges: readonly LeaderChange[]; // Newest first.
-  readonly reporterOrigin: string; // The web origin of the node that supplied this view.
+  readonly reporterOrigin: string; // The web origin of the reporting node.
   readonly reporterId: number;
   readonly version: string;
   readonly reachable: boolean; // If false, no node responds and the other fields are the last known values.

@@ -152,7 +152,7 @@ function InvitationRooms({ chosen, change }: InvitationRoomsProps) {
     <>
       <p>
         {defaults.length === 0
-          ? 'New people start in no room. '
+          ? 'There are no default rooms. '
           : `Everyone joins ${defaults.map(({ name }) => `#${name}`).join(', ')}. `}
         <button
           type="button"

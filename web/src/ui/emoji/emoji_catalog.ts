@@ -35,7 +35,8 @@ function newestDrawableVersion(): number {
   return kSamples.find(([, sample]) => widthOf(sample) === widthOf('😀'))?.[0] ?? kOldestVersion;
 }
 
-// Removes the variation selector U+FE0F where Emojibase adds it but keyboards do not.
+// Removes the variation selector U+FE0F from a character that is drawn as an emoji even without the selector.
+// Emojibase adds the selector to such characters, but keyboards do not.
 const asKeyboardsType = (emoji: string): string => emoji.replace(/^(\p{Emoji_Presentation})\ufe0f$/u, '$1');
 
 const wordsOf = (text: string): string[] => text.toLowerCase().match(/[+-]\d|[\p{L}\p{N}]+/gu) ?? [];

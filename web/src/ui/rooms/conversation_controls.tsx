@@ -20,6 +20,10 @@ const kLevels: Readonly<Record<NotificationLevel, readonly [label: string, hint:
   ],
 };
 
+// In a direct conversation, threads cannot be followed, and every reply notifies the user.
+const hintOf = (level: NotificationLevel, row: ConversationRow): string =>
+  level === 'all' && !row.room ? 'Notify me of every new message.' : kLevels[level][1];
+
 export const kPartialMute = 'Mute, except for mentions';
 
 export const favoriteActionOf = (row: ConversationRow): string =>
@@ -58,7 +62,7 @@ function LevelChoice({ id, row }: { readonly id: bigint; readonly row: Conversat
           />
           <span>{kLevels[level][0]}</span>
           <span class="field-hint" id={`${name}-${level}`}>
-            {kLevels[level][1]}
+            {hintOf(level, row)}
           </span>
         </label>
       ))}

@@ -103,7 +103,7 @@ export function ThreadPanel({ threadId, conversation, room, rules: conversationR
       <ThreadHeader thread={thread} room={room} />
       <MessageList {...props} />
       {isMissing && thread.error.value === null && (
-        <p class="list-note">You deleted the first message of this thread, so you can't reply in it.</p>
+        <p class="list-note">The first message of this thread was deleted, so you can't reply in it.</p>
       )}
       {!rules.isClosed && !isMissing && <Composer {...props} inThread />}
     </section>
