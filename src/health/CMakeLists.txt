@@ -4,6 +4,7 @@ parley_library(parley_health
     delivery_diagnosis.cc
     diagnosis.cc
     node_report.cc
+    port_diagnosis.cc
     restart_check.cc
     task_diagnosis.cc
   DEPENDS parley_base fmt::fmt)

@@ -11,6 +11,7 @@
 
 #include "health/certificate_diagnosis.h"
 #include "health/list_nodes.h"
+#include "health/port_diagnosis.h"
 
 namespace parley::health {
 namespace {
@@ -27,6 +28,20 @@ using CheckResult = std::optional<Finding>;
 CheckResult make_finding(Health health, std::string description, std::string remedy,
                          std::string command = {}) {
   return Finding{{}, health, std::move(description), std::move(remedy), std::move(command)};
+}
+
+std::string describe_no_writes(const std::vector<NodeObservation>& nodes, const Observer& observer) {
+  const auto voters = std::ranges::count_if(nodes, &NodeObservation::is_voter);
+  const auto reachable = std::ranges::count_if(nodes, [](const NodeObservation& node) {
+    return node.is_voter && (node.report || node.is_in_contact);
+  });
+  const auto majority = voters / 2 + 1;
+  std::string description = observer.node + " does not accept writes";
+  if (reachable < majority) {
+    description +=
+        fmt::format("; reachable voters: {} of {}, but a majority needs {}", reachable, voters, majority);
+  }
+  return description;
 }
 
 // Returns the remedy for a cluster that accepts no writes. It suggests `--recover-alone` only if no majority
@@ -70,8 +85,7 @@ Finding check_majority(const std::vector<NodeObservation>& nodes, bool is_writab
   });
   const auto spare = working - (voters / 2 + 1);
   if (!is_writable) {
-    return {"majority", Health::wrong, observer.node + " does not accept writes",
-            remedy_for_no_writes(nodes)};
+    return {"majority", Health::wrong, describe_no_writes(nodes, observer), remedy_for_no_writes(nodes)};
   }
   if (spare <= 0) {
     const auto is_down = [](const NodeObservation& node) { return !node.report && !node.is_in_contact; };
@@ -166,74 +180,6 @@ Finding check_versions(const std::vector<NodeObservation>& nodes) {
           differ ? "parley cluster may-restart --wait" : ""};
 }
 
-// Returns the remedy for `node`, whose ports cannot be reached. If the local node cannot write (`is_writable`
-// is false), the local node may be the one that is cut off. The remedy then does not suggest replacing
-// `node`, which may well be running.
-std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writable, bool is_ca_rotating) {
-  if (node.report || node.is_in_contact) {
-    return "the node is running; check its addresses, DNS and the firewall";
-  }
-  if (!is_writable) {
-    return "start it if it is stopped; if it has moved, put the current address of any member in this node's "
-           "join setting";
-  }
-  if (node.is_address_taken) {
-    return fmt::format(
-        "if the node at that address has replaced node {0}, run parley cluster remove {0}; if node {0} still "
-        "has its data, start it at another address with parley setup --address",
-        node.id);
-  }
-  // A node aborts if a majority of the voters has restarted from old copies of their data. The observer
-  // cannot see why a node has stopped, so the remedy always warns against wiping the node.
-  constexpr const char* kStartAndReadLog =
-      "start the node; if it stops again and logs \"do not wipe this node\", keep its data and "
-      "do not replace or remove the node (see the manual's page \"Troubleshoot\")";
-  if (is_ca_rotating) {
-    return fmt::format(
-        "{}; if its machine is lost, run parley cluster remove {}, because the CA rotation waits for every "
-        "member, and no new machine can join until the rotation has finished",
-        kStartAndReadLog, node.id);
-  }
-  return fmt::format(
-      "{0}; if its machine is lost, run parley cluster replace {1} (unless you already have), and then give "
-      "its id to a new machine, for example with parley cluster invite --id {1}",
-      kStartAndReadLog, node.id);
-}
-
-// Describes an address that the nodes `ids` advertise. The host may be a removed machine, a proxy or a
-// member's second network interface, so the remedies must fit each of these.
-Finding describe_stray_address(const StrayAddress& stray, const std::vector<std::uint32_t>& ids) {
-  const std::string setting = fmt::format("{} {} of {}", stray.flag, stray.address, list_nodes(ids));
-  const std::string correction = fmt::format(
-      "take that machine out of the DNS records or the load balancer, or correct {} if it names the machine",
-      stray.flag);
-  if (stray.removed_node_id) {
-    return {"ports", Health::wrong,
-            fmt::format("{} leads through {} to node {}, which is no longer a member", setting, stray.host,
-                        *stray.removed_node_id),
-            fmt::format("stop node {} on its machine; then {}", *stray.removed_node_id, correction)};
-  }
-  return {"ports", Health::wrong,
-          fmt::format("{} does not respond, and its host {} is not the peer address of any member", setting,
-                      stray.host),
-          fmt::format("if the host is a machine that was removed from the cluster, {}; otherwise check the "
-                      "firewall, and any proxy, router or floating address in front of the nodes",
-                      correction)};
-}
-
-// Usually all nodes advertise the same web address, so each address gets one finding that names those nodes.
-void add_stray_address_findings(const std::vector<NodeObservation>& nodes, std::vector<Finding>& findings) {
-  std::map<StrayAddress, std::vector<std::uint32_t>> advertisers;
-  for (const NodeObservation& node : nodes) {
-    for (const StrayAddress& stray : node.stray_addresses) {
-      advertisers[stray].push_back(node.id);
-    }
-  }
-  for (const auto& [stray, ids] : advertisers) {
-    findings.push_back(describe_stray_address(stray, ids));
-  }
-}
-
 struct NodeCheck {
   const char* subject;
   std::function<CheckResult(const NodeReport&)> run;
@@ -246,6 +192,17 @@ std::vector<NodeCheck> node_checks(const Observer& observer) {
           {"files", check_files, "no node is missing an uploaded file"},
           {"clock", [observer](const NodeReport& node) { return check_clock(node, observer); },
            "within 5 s of " + observer.machine + "'s"}};
+}
+
+// Returns text such as " (node 3 could not be checked)", or an empty string if every node has sent a report.
+std::string name_unchecked_nodes(const std::vector<NodeObservation>& nodes) {
+  std::vector<std::uint32_t> ids;
+  for (const NodeObservation& node : nodes) {
+    if (!node.report) {
+      ids.push_back(node.id);
+    }
+  }
+  return ids.empty() ? std::string() : fmt::format(" ({} could not be checked)", list_nodes(ids));
 }
 
 // `paths` can include another cluster's marker file, which protects that cluster's blobs. The marker gets a
@@ -282,21 +239,8 @@ void add_set_aside_findings(std::uint32_t node_id, const std::vector<std::string
 std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is_writable,
                               const Observer& observer, bool is_ca_rotating) {
   std::vector<Finding> findings = {check_majority(nodes, is_writable, observer)};
-  const auto add_ok_if_none = [&findings](const char* subject, const std::string& description) {
-    if (findings.back().subject != subject) {
-      findings.push_back({subject, Health::ok, description, {}});
-    }
-  };
-  for (const NodeObservation& node : nodes) {
-    if (!node.closed_ports.empty()) {
-      findings.push_back(
-          {"ports", Health::wrong,
-           fmt::format("node {} does not respond at {}", node.id, fmt::join(node.closed_ports, ", ")),
-           remedy_for_closed_ports(node, is_writable, is_ca_rotating)});
-    }
-  }
-  add_stray_address_findings(nodes, findings);
-  add_ok_if_none("ports", "all are reachable from " + observer.machine);
+  std::ranges::move(diagnose_ports(nodes, is_writable, is_ca_rotating, observer.machine),
+                    std::back_inserter(findings));
   if (std::ranges::none_of(nodes, [](const NodeObservation& node) { return node.report.has_value(); })) {
     return findings;
   }
@@ -308,7 +252,9 @@ std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is
                             found->command});
       }
     }
-    add_ok_if_none(check.subject, check.ok_text);
+    if (findings.back().subject != check.subject) {
+      findings.push_back({check.subject, Health::ok, check.ok_text + name_unchecked_nodes(nodes), {}});
+    }
   }
   std::ranges::move(diagnose_certificates(nodes, is_ca_rotating), std::back_inserter(findings));
   findings.push_back(check_versions(nodes));

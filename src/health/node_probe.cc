@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/net/address.h"
+#include "base/net/blocking_socket.h"
 #include "base/net/web_address.h"
 #include "base/text/parse_decimal.h"
 #include "base/text/prometheus_text.h"
@@ -57,12 +58,13 @@ base::Address NodeAddresses::peer_address() const {
   return base::parse_address(peer).value_or(base::Address());
 }
 
-base::Address NodeAddresses::web_address() const {
-  return base::parse_web_address(web_app).value_or(base::WebAddress()).host_port;
+base::WebAddress NodeAddresses::web_address() const {
+  return base::parse_web_address(web_app).value_or(base::WebAddress());
 }
 
 bool NodeAddresses::are_all_loopback() const {
-  return client_address().is_loopback() && peer_address().is_loopback() && web_address().is_loopback();
+  return client_address().is_loopback() && peer_address().is_loopback() &&
+         web_address().host_port.is_loopback();
 }
 
 bool NodeAddresses::hides_client_port() const {
@@ -70,7 +72,7 @@ bool NodeAddresses::hides_client_port() const {
 }
 
 bool NodeAddresses::hides_web_port() const {
-  return web_address().is_loopback() && !peer_address().is_loopback();
+  return web_address().host_port.is_loopback() && !peer_address().is_loopback();
 }
 
 std::optional<NodeReport> probe_node(const NodeAddresses& addresses, const std::string& cluster_id,
@@ -116,6 +118,25 @@ std::optional<NodeReport> probe_node(const NodeAddresses& addresses, const std::
     report.certificate_left_s = *expiry_s - responded_s;
   }
   return report;
+}
+
+WebProbe probe_web_app(const base::WebAddress& address, std::chrono::steady_clock::time_point deadline) {
+  if (address.host_port.port == 0) {
+    return {};
+  }
+  const auto socket = base::connect_to_host(address.host_port, deadline, std::chrono::seconds(1));
+  if (!socket) {
+    return {};
+  }
+  const auto status =
+      http_client::get_status(*socket, address, "healthz",
+                              std::min(deadline, std::chrono::steady_clock::now() + std::chrono::seconds(2)));
+  // These are Bad Gateway, Service Unavailable and Gateway Timeout. Other errors prove nothing, because a
+  // proxy may block the path or ask for a login of its own.
+  if (status && *status >= 502 && *status <= 504) {
+    return {.accepts_connections = true, .proxy_error = AddressProblem::ProxyError{*status}};
+  }
+  return {.accepts_connections = true};
 }
 
 double wall_clock_s() {

@@ -1,5 +1,5 @@
-// Builds a node's report from its /metrics and /readyz, which every release serves without a login.
-// Thread-safe. The functions block.
+// Builds a node's report from its /metrics and /readyz, which every release serves without a login, and
+// probes the address of the web app. Thread-safe. The functions block.
 #pragma once
 
 #include <chrono>
@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/net/address.h"
+#include "base/net/web_address.h"
 #include "health/node_report.h"
 
 namespace parley::health {
@@ -20,7 +21,7 @@ struct NodeAddresses {
   // These three functions return an address with port 0 if the node has not announced that address.
   [[nodiscard]] base::Address client_address() const;
   [[nodiscard]] base::Address peer_address() const;
-  [[nodiscard]] base::Address web_address() const;
+  [[nodiscard]] base::WebAddress web_address() const;
 
   // Returns true if all three addresses are loopback addresses. The checks then do not warn about missing
   // TLS.
@@ -40,6 +41,17 @@ struct NodeAddresses {
 [[nodiscard]] std::optional<NodeReport> probe_node(const NodeAddresses& addresses,
                                                    const std::string& cluster_id,
                                                    std::chrono::steady_clock::time_point deadline);
+
+struct WebProbe {
+  bool accepts_connections = false;
+  // Set if the response says that no node could serve the request.
+  std::optional<AddressProblem::ProxyError> proxy_error{};
+};
+
+// Requests /healthz at `address`, on a single connection. A server that accepts the connection but sends no
+// response within two seconds is not reported, because a proxy may need longer to skip a node that hangs.
+[[nodiscard]] WebProbe probe_web_app(const base::WebAddress& address,
+                                     std::chrono::steady_clock::time_point deadline);
 
 // Returns this machine's Unix time, with fractions of a second.
 [[nodiscard]] double wall_clock_s();

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 namespace parley::health {
@@ -55,16 +56,36 @@ struct NodeReport {
 // repeats it and adds its cause, as in "no leader: ...".
 [[nodiscard]] std::string describe_problems(const NodeReport& report);
 
-// A client or web address that a member advertises, and that resolves to an IP address at which no member has
-// its peer port. For example, a DNS record may still name a machine that was removed from the cluster.
-struct StrayAddress {
+// A problem with a client or web address that a member advertises. The member itself may be healthy, because
+// the address may lead to a proxy or to another machine.
+struct AddressProblem {
+  // A removed node responds at the address, possibly through a proxy. For example, a DNS record may still
+  // name that node's machine.
+  struct RemovedNode {
+    std::string host;  // The IP address to which the address resolves.
+    std::uint32_t id = 0;
+    auto operator<=>(const RemovedNode&) const = default;
+  };
+  // Nothing responds, and the address resolves to an IP address at which no member has its peer port.
+  struct UnknownHost {
+    std::string host;
+    auto operator<=>(const UnknownHost&) const = default;
+  };
+  // Nothing responds at an address that several members advertise, so no single member is to blame.
+  struct SharedAddressClosed {
+    auto operator<=>(const SharedAddressClosed&) const = default;
+  };
+  // The server at the address responds, but with the status of a proxy that cannot reach a node.
+  struct ProxyError {
+    unsigned http_status = 0;
+    auto operator<=>(const ProxyError&) const = default;
+  };
+
   std::string flag;     // "--advertise-http" or "--advertise-client".
   std::string address;  // For example, "chat.example.org:443".
-  std::string host;     // The IP address to which `address` resolves.
-  // The removed node that responded at `host`, possibly through a proxy. Empty if no removed node responded.
-  std::optional<std::uint32_t> removed_node_id{};
+  std::variant<RemovedNode, UnknownHost, SharedAddressClosed, ProxyError> cause;
 
-  auto operator<=>(const StrayAddress&) const = default;
+  auto operator<=>(const AddressProblem&) const = default;
 };
 
 // What is known about one member of the cluster.
@@ -73,10 +94,10 @@ struct NodeObservation {
   bool is_voter = true;
   // The node's addresses at which it did not respond, each with its flag, such as "--peer 192.0.2.1:7701".
   std::vector<std::string> closed_ports;
-  bool is_in_contact = false;                   // The local node is in contact with this node.
-  std::optional<NodeReport> report;             // Empty if the node did not respond.
-  bool is_address_taken = false;                // Another member now runs at this node's peer address.
-  std::vector<StrayAddress> stray_addresses{};  // These addresses are not also listed in `closed_ports`.
+  bool is_in_contact = false;                      // The local node is in contact with this node.
+  std::optional<NodeReport> report;                // Empty if the node did not respond.
+  bool is_address_taken = false;                   // Another member now runs at this node's peer address.
+  std::vector<AddressProblem> address_problems{};  // These addresses are not also listed in `closed_ports`.
 };
 
 }  // namespace parley::health

@@ -53,6 +53,46 @@ TEST(Diagnosis, WarnsThatAStoppedNodeMayHaveTheOnlyCopyBeforeSuggestingToGiveItU
   }
 }
 
+TEST(Diagnosis, DoesNotClaimThatANodeRunsIfItMayHaveJustStopped) {
+  const auto remedy = [](const std::optional<NodeReport>& report) {
+    return diagnose({{.id = 1,
+                      .closed_ports = {"--peer 192.0.2.1:7701"},
+                      .is_in_contact = true,
+                      .report = report}},
+                    true)
+        .at(1)
+        .remedy;
+  };
+  EXPECT_THAT(remedy(NodeReport()), HasSubstr("is running"));
+  EXPECT_THAT(remedy(std::nullopt), AllOf(HasSubstr("if it has just stopped"), Not(HasSubstr("is running"))));
+}
+
+TEST(Diagnosis, CountsTheReachableVotersOnlyIfTheyAreTooFew) {
+  const auto description = [](bool is_second_in_contact) {
+    return diagnose({{.id = 1, .report = NodeReport{.is_writable = false}},
+                     {.id = 2, .is_in_contact = is_second_in_contact},
+                     {.id = 3},
+                     {.id = 4, .is_voter = false, .report = NodeReport{.is_writable = false}}},
+                    false)
+        .front()
+        .description;
+  };
+  EXPECT_THAT(description(false), testing::EndsWith("reachable voters: 1 of 3, but a majority needs 2"));
+  EXPECT_THAT(description(true), testing::EndsWith("does not accept writes"));
+}
+
+TEST(Diagnosis, NamesTheNodesThatAPassedCheckDidNotCover) {
+  const auto about_files = [](const std::optional<NodeReport>& others) {
+    const std::vector<Finding> findings = diagnose(
+        {{.id = 1, .report = NodeReport()}, {.id = 2, .report = others}, {.id = 3, .report = others}}, true);
+    const auto found = std::ranges::find(findings, "files", &Finding::subject);
+    return found == findings.end() ? std::string() : found->description;
+  };
+  EXPECT_EQ(about_files(NodeReport()), "no node is missing an uploaded file");
+  EXPECT_EQ(about_files(std::nullopt),
+            "no node is missing an uploaded file (nodes 2, 3 could not be checked)");
+}
+
 TEST(Diagnosis, ReportsEachProblemWithItsNode) {
   EXPECT_EQ(
       problems_with({.free_bytes = 2e9, .mean_sync_s = 0.01, .clock_ahead_s = 4, .certificate_left_s = 2e6}),
@@ -141,21 +181,22 @@ TEST(Diagnosis, MentionsRecoveryOnlyIfNoMajorityRunsWithTheClustersData) {
   EXPECT_FALSE(mentions_recovery(NodeReport{.is_writable = false}));
 }
 
-TEST(Diagnosis, ReportsASharedStrayAddressOnceWithoutBlamingTheMembers) {
-  const auto about_ports = [](const StrayAddress& stray) {
-    std::vector<Finding> findings = diagnose({{.id = 1, .report = NodeReport(), .stray_addresses = {stray}},
-                                              {.id = 2, .report = NodeReport(), .stray_addresses = {stray}}},
-                                             true);
+TEST(Diagnosis, ReportsAProblemOfASharedAddressOnceWithoutBlamingTheMembers) {
+  const auto about_ports = [](const AddressProblem& problem) {
+    std::vector<Finding> findings =
+        diagnose({{.id = 1, .report = NodeReport(), .address_problems = {problem}},
+                  {.id = 2, .report = NodeReport(), .address_problems = {problem}}},
+                 true);
     EXPECT_EQ(std::ranges::count(findings, "ports", &Finding::subject), 1);
     EXPECT_EQ(findings.at(1).health, Health::wrong);
     return findings.at(1).description + " -> " + findings.at(1).remedy;
   };
   EXPECT_THAT(
-      about_ports({"--advertise-http", "a.example:443", "192.0.2.4", 4}),
+      about_ports({"--advertise-http", "a.example:443", AddressProblem::RemovedNode{"192.0.2.4", 4}}),
       AllOf(HasSubstr("a.example:443 of nodes 1, 2 leads through 192.0.2.4 to node 4"),
             HasSubstr("no longer a member"), HasSubstr("stop node 4"), HasSubstr("--advertise-http")));
   EXPECT_THAT(
-      about_ports({"--advertise-http", "a.example:443", "192.0.2.4"}),
+      about_ports({"--advertise-http", "a.example:443", AddressProblem::UnknownHost{"192.0.2.4"}}),
       AllOf(HasSubstr("its host 192.0.2.4"), HasSubstr("a machine that was removed"), HasSubstr("proxy")));
 }
 

@@ -2,11 +2,13 @@
 """Tests the safeguards that keep an operator from losing data by accident with --recover-alone, --reset or a backup.
 That includes commands that are run as root or from cron.
 """
+import http.server
 import json
 import os
 import pty
 import socket
 import subprocess
+import threading
 import unittest
 from pathlib import Path
 
@@ -194,6 +196,45 @@ class Safeguards(ProgramTest):
         proxy.setblocking(False)
         proxy.accept()[0].close()
         self.assertRaises(BlockingIOError, proxy.accept)
+
+    def test_doctor_does_not_blame_running_nodes_for_a_shared_web_address_on_a_stopped_node(self) -> None:
+        cluster = self.cluster(3)
+        web = f"127.0.0.1:{cluster.http[3]}"
+        cluster.flags = {node: ["--advertise-http", f"http://{web}"] for node in cluster.ids}
+        cluster.start()
+        finding = f"--advertise-http {web} of nodes 1, 2, 3 does not respond"
+        wait_until(
+            lambda: self.parley("cluster", "status", "--data", "n1", "--json").count(web) == 3,
+            "all nodes have announced the web address",
+        )
+        cluster.stop_node(3)
+        output = self.parley("cluster", "doctor", "--data", "n1", code=1)
+        self.assertIn(finding, output)
+        self.assertNotRegex(output, "node [12] does not respond")
+
+    def test_doctor_reports_a_proxy_that_reaches_no_node(self) -> None:
+        class Proxy(http.server.BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                self.send_error(status if self.path == "/chat/healthz" else 404)
+
+            def log_message(self, *_: object) -> None:
+                pass
+
+        proxy = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Proxy))
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        self.addCleanup(proxy.shutdown)
+        web = f"127.0.0.1:{proxy.server_port}"
+        cluster = self.cluster(1)
+        cluster.flags[1] = ["--advertise-http", f"http://{web}/chat/"]
+        cluster.start()
+        for status in (502, 503, 504):
+            self.assertIn(
+                f"--advertise-http {web} of node 1 responds with HTTP status {status}",
+                self.parley("cluster", "doctor", "--data", "n1", code=1),
+            )
+        # A proxy may ask for a login of its own, or block the path. Neither means that the chat is down.
+        for status in (401, 403, 404):
+            self.assertRegex(self.parley("cluster", "doctor", "--data", "n1"), "ok +ports")
 
     def test_reset_deletes_data_only_if_a_running_cluster_has_a_copy(self) -> None:
         cluster, token = self.start_cluster_with_message(3)

@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "base/hex.h"
@@ -20,11 +21,11 @@
 namespace parley::cli {
 namespace {
 
-using health::StrayAddress;
+using health::AddressProblem;
 
 struct AddressProbe {
-  bool is_open = false;                // Something responded at the address.
-  std::vector<StrayAddress> strays{};  // The result of probe_outside_hosts().
+  bool is_open = false;  // Something responded at the address.
+  std::vector<AddressProblem> problems{};
 };
 
 health::NodeAddresses addresses_of(const v1::Node& node) {
@@ -71,21 +72,25 @@ std::string describe_closed_address(const base::Address& address, tls::BlockingC
   return base::to_string(address) + (is_unknown_name ? " (the host name cannot be resolved)" : "");
 }
 
-// Returns true if `report` comes from a node that has this cluster's data, but is no longer a member. Returns
-// false if the local node does not accept writes, because its list of members may then be out of date.
-bool is_from_removed_node(const std::optional<health::NodeReport>& report,
-                          const v1::GetStatusResponse& status) {
-  return status.writable() && report && report->node_id && !report->lacks_our_data() &&
-         std::ranges::count(status.nodes(), *report->node_id, &v1::Node::id) == 0;
+// Returns the id of the node that sent `report`, if that node has this cluster's data but is no longer a
+// member. Returns nullopt if the local node does not accept writes, because its list of members may then be
+// out of date.
+std::optional<std::uint32_t> find_removed_node_id(const std::optional<health::NodeReport>& report,
+                                                  const v1::GetStatusResponse& status) {
+  if (!status.writable() || !report || !report->node_id || report->lacks_our_data()) {
+    return std::nullopt;
+  }
+  return std::ranges::count(status.nodes(), *report->node_id, &v1::Node::id) == 0 ? report->node_id
+                                                                                  : std::nullopt;
 }
 
 // Resolves `address`, and probes each resulting IP address that does not belong to a member's peer address.
-// Returns those at which a removed node responds. If `address` resolves to no member, also returns the other
-// IP addresses. If it does resolve to a member, the other IP addresses may be that member's, for example for
-// IPv6.
-std::vector<StrayAddress> probe_outside_hosts(const char* flag, const base::Address& address,
-                                              const v1::GetStatusResponse& status,
-                                              tls::BlockingConnection::Time deadline) {
+// Reports those at which a removed node responds. If `address` resolves to no member, also reports the other
+// IP addresses as unknown hosts. If it does resolve to a member, the other IP addresses may be that member's,
+// for example for IPv6.
+std::vector<AddressProblem> probe_outside_hosts(const char* flag, const base::Address& address,
+                                                const v1::GetStatusResponse& status,
+                                                tls::BlockingConnection::Time deadline) {
   base::HostResolver resolver;
   const auto resolve = [&](const base::Address& at) {
     const base::HostResolver::Addresses none;
@@ -98,40 +103,56 @@ std::vector<StrayAddress> probe_outside_hosts(const char* flag, const base::Addr
       leads_to_member = std::erase(hosts, host) > 0 || leads_to_member;
     }
   }
-  std::vector<StrayAddress> strays;
+  std::vector<AddressProblem> problems;
   for (const std::string& host : hosts) {
     const auto report = health::probe_node(
         {.client = base::to_string(base::Address{host, address.port})}, status.cluster_id(),
         std::min(deadline, std::chrono::steady_clock::now() + std::chrono::seconds(1)));
-    const auto removed_node_id = is_from_removed_node(report, status) ? report->node_id : std::nullopt;
-    if (removed_node_id || !leads_to_member) {
-      strays.push_back({flag, base::to_string(address), host, removed_node_id});
+    if (const auto id = find_removed_node_id(report, status)) {
+      problems.push_back({flag, base::to_string(address), AddressProblem::RemovedNode{host, *id}});
+    } else if (!leads_to_member) {
+      problems.push_back({flag, base::to_string(address), AddressProblem::UnknownHost{host}});
     }
   }
-  return strays;
+  return problems;
 }
 
-AddressProbe probe_web_address(const base::Address& address, const v1::GetStatusResponse& status,
+AddressProbe probe_web_address(const base::WebAddress& web_app, const v1::GetStatusResponse& status,
                                tls::BlockingConnection::Time deadline) {
-  return {.is_open = accepts_connection(address, deadline),
-          .strays = probe_outside_hosts("--advertise-http", address, status, deadline)};
+  constexpr const char* kFlag = "--advertise-http";
+  const base::Address& address = web_app.host_port;
+  const health::WebProbe web = health::probe_web_app(web_app, deadline);
+  AddressProbe probe{.is_open = web.accepts_connections,
+                     .problems = probe_outside_hosts(kFlag, address, status, deadline)};
+  if (web.proxy_error) {
+    probe.problems.push_back({kFlag, base::to_string(address), *web.proxy_error});
+  }
+  const auto advertisers = std::ranges::count(
+      status.nodes(), web_app, [](const v1::Node& node) { return addresses_of(node).web_address(); });
+  if (!probe.is_open && probe.problems.empty() && address.port != 0 && advertisers > 1) {
+    probe.problems.push_back(
+        {kFlag, describe_closed_address(address, deadline), AddressProblem::SharedAddressClosed()});
+  }
+  return probe;
 }
 
 // Adds the result of probing one of a member's addresses to `observation`, whose `report` must already be
 // set.
 void record_probe(const char* flag, const base::Address& address, AddressProbe probe,
                   tls::BlockingConnection::Time deadline, health::NodeObservation& observation) {
-  // A host at which no removed node responds may be a proxy. Report such a host only if the member is running
-  // but does not respond at this address.
+  // An unknown host may be a proxy. Report it only if the member is running but does not respond at this
+  // address.
   const bool is_running = observation.report || observation.is_in_contact;
   if (probe.is_open || !is_running) {
-    std::erase_if(probe.strays, [](const StrayAddress& stray) { return !stray.removed_node_id; });
+    std::erase_if(probe.problems, [](const AddressProblem& problem) {
+      return std::holds_alternative<AddressProblem::UnknownHost>(problem.cause);
+    });
   }
-  if (!probe.is_open && probe.strays.empty()) {
+  if (!probe.is_open && probe.problems.empty()) {
     observation.closed_ports.push_back(
         fmt::format("{} {}", flag, describe_closed_address(address, deadline)));
   }
-  std::ranges::move(probe.strays, std::back_inserter(observation.stray_addresses));
+  std::ranges::move(probe.problems, std::back_inserter(observation.address_problems));
 }
 
 // `web_probe` is the probe of the member's web address. It is an empty future if this machine cannot reach
@@ -149,20 +170,20 @@ health::NodeObservation examine_node(const v1::Node& node, const v1::GetStatusRe
   }
   const health::NodeAddresses at = addresses_of(node);
   auto is_peer_port_open = std::async(std::launch::async, accepts_connection, at.peer_address(), deadline);
-  auto client_strays = std::async(std::launch::async, [&] {
+  auto client_problems = std::async(std::launch::async, [&] {
     return at.hides_client_port()
-               ? std::vector<StrayAddress>()
+               ? std::vector<AddressProblem>()
                : probe_outside_hosts("--advertise-client", at.client_address(), status, deadline);
   });
   health::NodeObservation observation{.id = node.id(),
                                       .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
                                       .is_in_contact = node.healthy(),
                                       .report = health::probe_node(at, status.cluster_id(), deadline)};
-  if (is_from_removed_node(observation.report, status)) {
+  if (find_removed_node_id(observation.report, status)) {
     observation.report.reset();
   }
   if (observation.report && observation.report->certificate_left_s) {
-    const std::string web_host = at.web_address().host;
+    const std::string web_host = at.web_address().host_port.host;
     auto connection = tls::BlockingConnection::connect(at.client_address(), deadline);
     if (connection && connection->start_tls(tls::Context::for_unverified_client(), web_host) &&
         !connection->stream().peer_matches_host(web_host)) {
@@ -170,11 +191,11 @@ health::NodeObservation examine_node(const v1::Node& node, const v1::GetStatusRe
     }
     observation.report->ca_fingerprint_hex = read_ca_fingerprint(at.peer_address(), deadline);
   }
-  record_probe("--client", at.client_address(), {observation.report.has_value(), client_strays.get()},
+  record_probe("--client", at.client_address(), {observation.report.has_value(), client_problems.get()},
                deadline, observation);
   record_probe("--peer", at.peer_address(), {is_peer_port_open.get()}, deadline, observation);
   if (web_probe.valid()) {
-    record_probe("--http", at.web_address(), web_probe.get(), deadline, observation);
+    record_probe("--http", at.web_address().host_port, web_probe.get(), deadline, observation);
   }
   return observation;
 }
@@ -185,12 +206,12 @@ std::vector<health::NodeObservation> examine_nodes(const v1::GetStatusResponse& 
                                                    tls::BlockingConnection::Time deadline) {
   // The members often share one web address. It is probed only once, because simultaneous probes can overflow
   // a proxy's listen queue, and the proxy would then seem to be down.
-  std::map<base::Address, std::shared_future<AddressProbe>> web_probes;
+  std::map<base::WebAddress, std::shared_future<AddressProbe>> web_probes;
   std::vector<std::future<health::NodeObservation>> examinations;
   for (const v1::Node& node : status.nodes()) {
     std::shared_future<AddressProbe> web_probe;
     if (const health::NodeAddresses at = addresses_of(node); !at.hides_web_port()) {
-      const base::Address address = at.web_address();
+      const base::WebAddress address = at.web_address();
       if (!web_probes.contains(address)) {
         web_probes[address] =
             std::async(std::launch::async, probe_web_address, address, std::cref(status), deadline);
