@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
-"""Checks the rules for C++ files in src/, tests/ and bench/ that the compiler does not enforce.
+"""Checks the rules for C++ and Python files that the compiler and the linters do not enforce.
 
     source_rules.py [--self-check] ROOT
 
-A function has at most 70 lines and a file at most 800. Headers have `#pragma once`. Tests do not sleep to wait for a
-result. No line has a marker of unfinished work, a path of one developer's machine, or trailing white space.
-Code in src/ does not convert case or classify characters with those C library functions that depend on the locale.
+In both languages, a function has at most 70 lines and a file at most 800. The other rules apply only to C++. Headers
+have `#pragma once`. Tests do not sleep to wait for a result. No line has a marker of unfinished work, a path of one
+developer's machine, or trailing white space. Code in src/ does not convert case or classify characters with those C
+library functions that depend on the locale.
 
 --self-check first verifies that each rule catches a deliberate violation.
 """
+import ast
 import re
 import sys
 from collections.abc import Iterator
@@ -63,7 +65,7 @@ def opens_function(head: str) -> bool:
     return "=" not in re.sub(r"<[^<>]*>", "", head[:parenthesis])
 
 
-def functions(text: str) -> Iterator[tuple[int, int, str]]:
+def cpp_functions(text: str) -> Iterator[tuple[int, int, str]]:
     """Yields the first line, the last line and the head of each function.
 
     Lambdas and local types count as part of it.
@@ -105,17 +107,30 @@ def functions(text: str) -> Iterator[tuple[int, int, str]]:
             head_start = at + 1
 
 
+def python_functions(text: str) -> Iterator[tuple[int, int, str]]:
+    """Yields the first line, the last line and the name of each function."""
+    for node in ast.walk(ast.parse(text)):
+        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+            yield node.lineno, node.end_lineno or node.lineno, node.name
+
+
 def check(name: str, text: str) -> Iterator[str]:
     """Yields the problems of one file; `name` is relative to the root."""
-    lines = text.split("\n")
-    if len(lines) - 1 > MAX_FILE_LINES:
-        yield f"{name}: {len(lines) - 1} lines, at most {MAX_FILE_LINES}; split the file by subject"
-    if name.endswith(".h") and not re.search(r"^#pragma once$", text, re.MULTILINE):
-        yield f"{name}: a header without #pragma once"
-    for first, last, head in functions(text):
+    is_python = name.endswith(".py")
+    line_count = text.count("\n")
+    if line_count > MAX_FILE_LINES:
+        yield f"{name}: {line_count} lines, at most {MAX_FILE_LINES}; split the file by subject"
+    for first, last, head in python_functions(text) if is_python else cpp_functions(text):
         if last - first + 1 > MAX_FUNCTION_LINES:
             yield f"{name}:{first}: {last - first + 1} lines in one function, at most {MAX_FUNCTION_LINES}: {head[:80]}"
-    for number, line in enumerate(lines, 1):
+    if not is_python:
+        yield from check_cpp_rules(name, text)
+
+
+def check_cpp_rules(name: str, text: str) -> Iterator[str]:
+    if name.endswith(".h") and not re.search(r"^#pragma once$", text, re.MULTILINE):
+        yield f"{name}: a header without #pragma once"
+    for number, line in enumerate(text.split("\n"), 1):
         if UNFINISHED_MARKERS.search(line):
             yield f"{name}:{number}: unfinished work: {line.strip()[:80]}"
         if MACHINE_PATHS.search(line):
@@ -142,6 +157,7 @@ def self_check() -> Iterator[str]:
         "src/a/a.cc": f"namespace a {{\nint f(int a = 3) {{\n{short}}}\nint g() {{\n{short}}}\n}}\n",
         "src/a/table.cc": "namespace a {\nconst int kTable[] = {\n" + "  1,\n" * 100 + "};\n}\n",
         "tests/a/wait_until.h": "#pragma once\nvoid f() { std::this_thread::sleep_for(step); }\n",
+        "tests/a/a.py": "def f():\n" + "    step()\n" * (MAX_FUNCTION_LINES - 1),
     }
     violations = {
         "src/a/b.cc": f"namespace a {{\nint f() {{\n{body}}}\n}}\n",
@@ -156,6 +172,7 @@ def self_check() -> Iterator[str]:
         "src/a/k.cc": 'auto folder = "/ho' + 'me/ann/data";\n',
         "src/a/l.cc": "int f(int c) { return std::tolower(c); }\n",
         "src/a/m.cc": "int f(int c) { return std::isalnum(c); }\n",
+        "tests/a/n.py": "class A:\n    def f(self):\n" + "        step()\n" * MAX_FUNCTION_LINES,
     }
     for name, text in clean.items():
         for problem in check(name, text):
@@ -167,6 +184,9 @@ def self_check() -> Iterator[str]:
 
 def check_tree(root: str) -> tuple[int, list[str]]:
     files = list(checks.sources(root, "src", "tests", "bench"))
+    for path in checks.project_files(root, "bench", "cmake", "docs", "examples", "packaging", "tests"):
+        if path.suffix == ".py":
+            files.append((path.as_posix(), (root / path).read_text(encoding="utf-8")))
     return len(files), [problem for file in files for problem in check(*file)]
 
 
