@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <optional>
 #include <vector>
 
 #include "base/os/read_file.h"
@@ -70,6 +71,11 @@ std::optional<std::size_t> find_example_line(const std::vector<std::string>& lin
   return std::nullopt;
 }
 
+std::optional<std::string> settings_file_from_environment() {
+  const char* const named = std::getenv("PARLEYD_CONFIG");
+  return named != nullptr && *named != '\0' ? std::optional<std::string>(named) : std::nullopt;
+}
+
 }  // namespace
 
 std::expected<SettingValues, std::string> parse_node_settings(std::string_view text) {
@@ -127,16 +133,14 @@ std::string value_of(const SettingValues& settings, const std::string& key) {
 }
 
 std::string default_settings_file() {
-  const char* const named = std::getenv("PARLEYD_CONFIG");
-  return named != nullptr && *named != '\0' ? named : kPackagedSettingsFile;
+  return settings_file_from_environment().value_or(kPackagedSettingsFile);
 }
 
 std::string find_installed_data_folder() {
-  const std::string file = default_settings_file();
-  if (file == kPackagedSettingsFile && ::geteuid() != 0) {
+  if (!settings_file_from_environment() && ::geteuid() != 0) {
     return {};
   }
-  const auto settings = parse_node_settings(base::read_text_file(file).value_or(""));
+  const auto settings = parse_node_settings(base::read_text_file(default_settings_file()).value_or(""));
   const std::string folder = settings ? value_of(*settings, "data") : "";
   return !folder.empty() && ::access((folder + "/log").c_str(), F_OK) == 0 ? folder : "";
 }

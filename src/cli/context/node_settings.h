@@ -34,8 +34,8 @@ using SettingChanges = std::map<std::string, std::optional<std::string>>;
 [[nodiscard]] std::string default_settings_file();
 
 // Reads the path of the data folder from the file at default_settings_file(). Returns that path if a node has
-// run in the folder, and otherwise returns an empty string. The Debian package's settings file is used only
-// if the process runs as root.
+// run in the folder, and otherwise returns an empty string. Unless PARLEYD_CONFIG is set, only root gets a
+// result.
 [[nodiscard]] std::string find_installed_data_folder();
 
 }  // namespace parley::cli

@@ -164,7 +164,7 @@ class Containers(ProgramTest):
         token = register(invitation=re.findall(r"https://chat\.example\.org/\S*/(\S+)", output)[0])["token"]
 
         send("before the backup")
-        self.command("podman", "exec", PROJECT, "parley", "cluster", "backups", "now", "--data", "/var/lib/parley")
+        self.command("podman", "exec", PROJECT, "parley", "cluster", "backups", "now")
         send("after the backup")
         variables = "".join(re.findall(r"^[A-Z]+=.*\n", RUN_ONE_SERVER, re.MULTILINE))
         self.run_documented(variables + RESTORE)
