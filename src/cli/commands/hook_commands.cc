@@ -100,7 +100,8 @@ ExitCode create_hook(RpcHelper& rpc, const HookArgs& args, v1::HookKind kind) {
         print_hook_secret(kind, response.position(), *prefix + response.secret());
         if (!args.room && bot->rooms().empty()) {
           print_stderr(
-              "the bot is in no room, so the hook receives only direct messages; see parley admin bot "
+              "the bot has not joined any room, so the hook receives only direct messages; see parley admin "
+              "bot "
               "add-room");
         }
       });
@@ -317,8 +318,7 @@ void add_existing_hook_commands(Command& hook, const HookArgsPtr& args) {
                       hook_description_option(args)};
   Command& enabling = add_command_for_one_hook(hook, args, "enable", "Enable a hook", set_hook_enabled<true>);
   Command& disabling = add_command_for_one_hook(
-      hook, args, "disable",
-      "Disable a hook; it normally never receives messages that are sent while it is disabled",
+      hook, args, "disable", "Disable a hook; the messages that it misses are normally not delivered later",
       set_hook_enabled<false>);
   add_command_for_one_hook(hook, args, "rotate",
                            "Replace a hook's secret URL or signing secret at once, and print the new one",

@@ -528,7 +528,7 @@ StateReport get(const wire::StateReport& in) {
           .wants_reply = in.asks()};
 }
 
-// ---- Blob messages and the PeerMessage envelope ----
+// ---- Blob messages, typing notices and direct requests ----
 
 void put(const blobs::ScrubReport& report, wire::BlobReport& out) {
   out.set_is_finished(report.is_finished);
@@ -648,6 +648,8 @@ DirectMessage get(wire::DirectMessage& in) {
   }
   throw BadFrame{"unknown kind of direct message"};
 }
+
+// ---- The PeerMessage envelope and frames ----
 
 void put(const PeerMessage& message, wire::PeerMessage& out) {
   std::visit(Overloaded{[&](const Hello& m) { put(m, *out.mutable_hello()); },

@@ -581,7 +581,9 @@ TEST_F(SearchIndexTest, FalseCandidatesDoNotShortenAPage) {
 }
 
 TEST_F(SearchIndexTest, PhraseSearchThatRunsOutOfTimeContinuesAfterItsFalseCandidates) {
-  index_.emplace(file_);  // Use one large shard, so that pages end after candidates, not between shards.
+  // A search checks its deadline after each candidate and between shards. Use one large shard, so that this
+  // test exercises only the check after a candidate.
+  index_.emplace(file_);
   std::vector<MessageId> ids;
   for (int i = 0; i < 3; ++i) {
     ids.insert(ids.begin(), post("they know " + joined_by_spaces(Words(1'000, "café"))));

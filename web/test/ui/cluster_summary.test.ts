@@ -13,6 +13,7 @@ test('the cluster summary counts only voters, and states how many more may fail'
   });
   expect(summarizeCluster(clusterView({ writable: false, leaderId: 0 }, [2, 3, 4]))).toMatchObject({
     headline: 'Read-only: no majority',
+    detail: expect.stringContaining('Reachable voters: 2 of 5. A majority needs 3.') as string,
   });
   expect(summarizeCluster(clusterView({ writable: false, leaderId: 0 }, [2]))).toMatchObject({
     headline: 'Electing a leader…',

@@ -36,7 +36,7 @@ const texts: [string, string[]][] = [
   ['mine-foreground-faint', ['mine']],
   ['accent', [...backgrounds, 'selected', 'mine', 'theirs']],
   ['warning', ['background', 'pane', 'surface', 'mine', 'hover', 'warning-background', 'selected']],
-  ['red', ['background', 'pane', 'surface', 'red-background']],
+  ['red', [...backgrounds, 'red-background']],
   ['on-accent', ['accent-fill', 'accent-fill-hover']],
   ['on-warning', ['warning-fill']],
   ['on-red', ['red-fill']],

@@ -67,7 +67,10 @@ function LinkDialog({ admin, person, changed, close }: PersonProps & Closable) {
     >
       <p>
         Anyone with this identity at the provider can then log in as {person.name}. If you don't know the
-        subject, create a reset link instead, with which they can link the account themselves.
+        subject,{' '}
+        {person.hasSecondFactor
+          ? 'ask them to log in and link the account themselves.'
+          : 'create a reset link instead, with which they can link the account themselves.'}
       </p>
       <Field
         label="Subject"

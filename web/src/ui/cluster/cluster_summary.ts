@@ -59,7 +59,7 @@ function describeLearners(nodes: readonly ClusterNode[]): string {
 export function summarizeCluster(view: ClusterView | null): ClusterSummary {
   if (view === null) return { tone: 'idle', headline: 'Loading status…', detail: '' };
   const { voters, healthy, needed } = quorumOf(view.nodes);
-  const count = `${String(healthy)} of ${String(voters)} voters are reachable, and ${String(needed)} are needed.`;
+  const count = `Reachable voters: ${String(healthy)} of ${String(voters)}. A majority needs ${String(needed)}.`;
   if (!view.reachable)
     return { tone: 'warning', headline: 'No node is responding', detail: 'Showing the last known status.' };
   if (view.writable) {
