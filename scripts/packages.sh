@@ -58,7 +58,7 @@ apt_get() {
 
 install_packages() {
   command -v apt-get >/dev/null || die "these packages are missing, and there is no apt-get to install them: $*"
-  heading "installing $*"
+  heading "installing Debian packages, which can take a few minutes: $*"
   mkdir -p build
   apt_get update
   if ! apt_get install -y --no-install-recommends "$@" >build/apt.log 2>&1; then

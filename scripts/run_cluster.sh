@@ -133,7 +133,7 @@ print_instructions() {
   for user in alice bob; do
     printf "  alias %s='%q --profile %s --servers %s'\n" "$user" "$REPO_ROOT/build/release/parley" "$user" "$servers"
   done
-  printf '  alice register alice\n  alice --help\n\nCtrl-C stops all nodes.\n'
+  printf 'Then, for example:\n  alice register alice\n  alice --help\n\nCtrl-C stops all nodes.\n'
 }
 
 # Reports each node that exits, with the command that restarts it. Fails when no node is left.

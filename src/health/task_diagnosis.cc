@@ -187,7 +187,8 @@ void add_backup_findings(const BackupState& backups, std::int64_t now_unix_s,
     findings.push_back(
         {kBackups, Health::warning,
          backups.location + " is on a local disk, so each backup would be lost with the machine that made it",
-         "set backup-to to an s3:// bucket or a network folder, unless another program copies the folder "
+         "change the backup-to setting to an s3:// bucket or a network folder, unless another program copies "
+         "the folder "
          "elsewhere"});
   }
 }

@@ -157,7 +157,7 @@ TEST(DemoTimeline, MeasuresGapOfEachFaultSeparately) {
   const Time begin{std::chrono::seconds(100)};
   Timeline story(begin);
   story.add({.time = begin, .text = "killed node 1", .is_fault = true});
-  story.add({.time = begin + milliseconds(500), .text = "started node 1 again"});
+  story.add({.time = begin + milliseconds(500), .text = "restarted node 1"});
   story.add({.time = begin + milliseconds(900), .text = "killed node 2", .is_fault = true});
   story.update_gaps(begin + milliseconds(1'000),
                     [](Time from, Time to) { return std::chrono::duration_cast<milliseconds>(to - from); });

@@ -412,7 +412,7 @@ TEST_F(SetupPlan, JoinNeverSetsAMembersDataAside) {
   ask_to_join();
   request_.starts_over = true;
   machine_.cluster_id = "ours";
-  EXPECT_THAT(refusal_message(), HasSubstr("node 1 of that cluster already"));
+  EXPECT_THAT(refusal_message(), HasSubstr("already node 1 of that cluster"));
   machine_.cluster_id = "the original of a restored cluster";
   EXPECT_TRUE(plan().sets_data_aside);
   EXPECT_FALSE(plan().sets_ca_aside);

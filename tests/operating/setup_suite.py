@@ -357,7 +357,7 @@ class Setup(ProgramTest):
         self.assertIn("used on another machine", self.refused(third, "--join", line))
         self.assertIn("has expired", self.refused(third, "--join", expired(line.split()[-1])))
         code = self.invite()
-        self.assertIn("node 1 of that cluster already", self.parley("setup", "--join", code, "--start-over", code=1))
+        self.assertIn("already node 1 of that cluster", self.parley("setup", "--join", code, "--start-over", code=1))
         joined = json.loads(
             self.command(
                 BUILD / "parley", "--json", "setup", *third.flags, "--join", "-", stdin=f"{code[:50]}\n{code[50:]}\n"

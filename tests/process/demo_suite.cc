@@ -109,9 +109,9 @@ TEST_F(DemoSuite, FullAutoScriptLosesAndDuplicatesNothing) {
   EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("duplicated +0\n")));
   EXPECT_THAT(out, ContainsRegex("acknowledged +[0-9,]*[1-9]"));
   for (const char* const pattern :
-       {"killed node [1-5], the leader", "started node [1-5] again", "froze node [1-5]",
-        "thawed node [1-5] again", "cut off node [1-5]", "connected node [1-5] again",
-        "stopped all five nodes", "started all five nodes again"}) {
+       {"killed node [1-5], the leader", "restarted node [1-5]", "froze node [1-5]", "resumed node [1-5]",
+        "cut off node [1-5]", "reconnected node [1-5]", "stopped all five nodes",
+        "started all five nodes again"}) {
     EXPECT_THAT(out, ContainsRegex(pattern));
   }
   EXPECT_THAT(running_nodes(), IsEmpty());
@@ -174,10 +174,10 @@ TEST_F(DemoSuite, ScreenShowsEffectOfEachKey) {
   ASSERT_TRUE(terminal.wait_for("killed   -")) << terminal.screen();
   ASSERT_TRUE(terminal.wait_for("LEADER")) << "another node becomes leader";
   terminal.press("b");
-  ASSERT_TRUE(terminal.wait_for("again")) << terminal.screen();
+  ASSERT_TRUE(terminal.wait_for("restarted node")) << terminal.screen();
   ASSERT_TRUE(press_until(terminal, "c", "cut off  ")) << terminal.screen();
   terminal.press("b");
-  ASSERT_TRUE(terminal.wait_for("connected node")) << terminal.screen();
+  ASSERT_TRUE(terminal.wait_for("reconnected node")) << terminal.screen();
   terminal.press("1");
   ASSERT_TRUE(terminal.wait_for("node 1: k kills it")) << terminal.screen();
   terminal.press("f");
@@ -202,7 +202,7 @@ TEST_F(DemoSuite, NodeThatCrashesWhileCutOffIsConnectedAfterItsRestart) {
   }
   ASSERT_TRUE(terminal.wait_for("node 2 exited unexpectedly")) << terminal.screen();
   terminal.press("b");
-  ASSERT_TRUE(terminal.wait_for("started node 2 again")) << terminal.screen();
+  ASSERT_TRUE(terminal.wait_for("restarted node 2")) << terminal.screen();
   terminal.press("q");
   ASSERT_TRUE(terminal.wait_for("left with")) << terminal.screen();
   EXPECT_THAT(terminal.screen(), HasSubstr("Checked at all five nodes"));

@@ -178,9 +178,9 @@ ExitCode set_up_machine(CliContext& context, const SetupArgs& args) {
 
 void add_setup_command(Command& program) {
   const auto args = std::make_shared<SetupArgs>();
-  Command& command =
-      add_command(program, "setup", "Set up this machine as a new chat, a further node, or a restored chat",
-                  "parley setup --domain chat.example.org");
+  Command& command = add_command(program, "setup",
+                                 "Set up this machine as a new chat, an additional node, or a restored chat",
+                                 "parley setup --domain chat.example.org");
   command.options = setup_options(*args);
   set_handler(command, [args](CliContext& context) { return set_up_machine(context, *args); });
 }

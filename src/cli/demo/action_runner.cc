@@ -139,11 +139,11 @@ std::expected<TimelineEvent, std::string> ActionRunner::bring_back(int selected,
     return std::unexpected(done.error());
   }
   std::erase(failed_nodes_, node);
-  const char* const text = before == ProcessState::frozen    ? "thawed"
-                           : before == ProcessState::cut_off ? "connected"
-                                                             : "started";
+  const char* const verb = before == ProcessState::frozen    ? "resumed"
+                           : before == ProcessState::cut_off ? "reconnected"
+                                                             : "restarted";
   return TimelineEvent{
-      .time = now, .text = fmt::format("{} node {} again", text, node), .mark = fmt::format("back {}", node)};
+      .time = now, .text = fmt::format("{} node {}", verb, node), .mark = fmt::format("back {}", node)};
 }
 
 // Wipes a node's data. Only one node may be without its data at a time, because a write could be lost if all

@@ -449,8 +449,8 @@ void print_verdict(const DemoOptions& options, const Demo& demo, const LocalClus
   for (const std::string& violation : verdict.violations) {
     cli::print_line("  " + violation);
   }
-  cli::print_line(
-      fmt::format("\nChecked at all {} nodes, and against the live deliveries.", cluster.size_in_words()));
+  cli::print_line(fmt::format("\nChecked at all {} nodes, and compared with what the users received.",
+                              cluster.size_in_words()));
 }
 
 }  // namespace

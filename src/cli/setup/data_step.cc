@@ -51,7 +51,7 @@ base::Result<DataStep> step_for_join(const Request& request, const Machine& mach
   }
   if (is_in_that_cluster) {
     return refusal("ALREADY_MEMBER",
-                   fmt::format("this machine is node {0} of that cluster already; paste the "
+                   fmt::format("this machine is already node {0} of that cluster; paste the "
                                "line on the machine that you want to add. If node {0} has been removed, "
                                "stop it, and run the line here again with --start-over",
                                id));
@@ -152,7 +152,7 @@ base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machi
   if (*step == DataStep::keep) {
     const auto present = chat_address_of(machine.settings);
     if (request.chat && present && present->host_port != request.chat->host_port) {
-      return conflict(request, fmt::format("this machine serves the chat at {} already. {}",
+      return conflict(request, fmt::format("this machine already serves the chat at {}. {}",
                                            base::url_of(*present), advice_for_new_address(machine)));
     }
     return plan;

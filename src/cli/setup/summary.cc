@@ -131,7 +131,7 @@ std::string describe_background_process(const Summary& summary) {
 
 std::vector<std::string> format_summary(const Summary& summary, std::size_t columns) {
   std::vector<std::string> lines = {fmt::format("Parley is running at {}{}", summary.url,
-                                                summary.has_changed ? "" : " (no changes were needed)"),
+                                                summary.has_changed ? "" : " (the settings are unchanged)"),
                                     ""};
   add_paragraph(lines, "Cluster:", describe_membership(summary.node), columns);
   add_paragraph(lines, "Certificate:", describe_certificate(summary), columns);

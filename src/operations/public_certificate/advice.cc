@@ -34,7 +34,7 @@ std::string_view remedy_for_request(const acme::Error& error) {
   if (error.http_status >= 500) {
     return "The ACME server has a problem of its own, so the cluster retries.";
   }
-  return "The cluster retries. If the error persists, check the setting `acme`.";
+  return "If the error persists, check the setting `acme`.";
 }
 
 std::string remedy_for_validation(const std::string& domain, const acme::Challenge& challenge) {

@@ -42,7 +42,7 @@ class OneServer(ManualTest):
             "https://chat.example.org/",
         )
         self.assertEqual(server.sh("systemctl is-enabled parleyd"), "enabled\n")
-        self.assertIn("no changes were needed", server.sh("parley setup --domain chat.example.org"))
+        self.assertIn("the settings are unchanged", server.sh("parley setup --domain chat.example.org"))
         self.chat_and_check(server, link)
         # The systemd unit must let the node write to a folder that the operator chooses later.
         server.sh("parley setup --backup-to '/srv/my backups' --encrypt-backups && parley cluster backups now")

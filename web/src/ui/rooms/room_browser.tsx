@@ -194,7 +194,7 @@ export function NewRoom() {
         {admin && (
           <Switch
             label="Default room"
-            hint="Everyone joins it within moments, and so does everyone who creates an account later. Bots and disabled accounts are skipped."
+            hint="All current and future users are added to this room automatically, except bots and disabled accounts."
             on={isDefault}
             change={setDefault}
           />

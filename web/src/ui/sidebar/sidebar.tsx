@@ -34,7 +34,7 @@ function ConnectionIndicator() {
   const label = {
     connecting: 'Connecting…',
     reconnecting: 'Reconnecting…',
-    read_only: "Can't send right now",
+    read_only: "Can't send",
     offline: 'Offline',
     live: 'Connected',
   }[connection.kind];
