@@ -191,7 +191,7 @@ std::vector<NodeCheck> node_checks(const Observer& observer) {
           {"disk", check_disk, "free space and speed are sufficient"},
           {"files", check_files, "no node is missing an uploaded file"},
           {"clock", [observer](const NodeReport& node) { return check_clock(node, observer); },
-           "every node's clock is within 5 s of " + observer.machine + "'s"}};
+           "the clocks are within 5 s of " + observer.machine + "'s"}};
 }
 
 // Returns text such as " (node 3 could not be checked)", or an empty string if every node has sent a report.

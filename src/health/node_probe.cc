@@ -128,15 +128,16 @@ WebProbe probe_web_app(const base::WebAddress& address, std::chrono::steady_cloc
   if (!socket) {
     return {};
   }
-  const auto status =
-      http_client::get_status(*socket, address, "healthz",
-                              std::min(deadline, std::chrono::steady_clock::now() + std::chrono::seconds(2)));
-  // These are Bad Gateway, Service Unavailable and Gateway Timeout. Other errors prove nothing, because a
-  // proxy may block the path or ask for a login of its own.
-  if (status && *status >= 502 && *status <= 504) {
-    return {.accepts_connections = true, .proxy_error = AddressProblem::ProxyError{*status}};
+  const auto status = http_client::get_status(*socket, address, "healthz", deadline);
+  if (status == std::unexpected(http_client::NoStatus::timed_out)) {
+    return {};
   }
-  return {.accepts_connections = true};
+  // These are Bad Gateway, Service Unavailable and Gateway Timeout. Other errors prove nothing, because a
+  // proxy may block the path, or ask for a login or a client certificate.
+  if (status && *status >= 502 && *status <= 504) {
+    return {.has_responded = true, .proxy_error = AddressProblem::ProxyError{*status}};
+  }
+  return {.has_responded = true};
 }
 
 double wall_clock_s() {

@@ -43,13 +43,14 @@ struct NodeAddresses {
                                                    std::chrono::steady_clock::time_point deadline);
 
 struct WebProbe {
-  bool accepts_connections = false;
+  bool has_responded = false;
   // Set if the response says that no node could serve the request.
   std::optional<AddressProblem::ProxyError> proxy_error{};
 };
 
-// Requests /healthz at `address`, on a single connection. A server that accepts the connection but sends no
-// response within two seconds is not reported, because a proxy may need longer to skip a node that hangs.
+// Requests /healthz at `address`, on a single connection. A server that accepts the connection but stays
+// silent until the deadline has not responded. For example, Caddy holds a request while it waits for a ready
+// node.
 [[nodiscard]] WebProbe probe_web_app(const base::WebAddress& address,
                                      std::chrono::steady_clock::time_point deadline);
 

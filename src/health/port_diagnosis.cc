@@ -22,12 +22,11 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
   // A node still counts as in contact for about a second after it has stopped.
   if (node.is_in_contact) {
     return "the node was running a moment ago; if it has just stopped, start it; otherwise check its "
-           "addresses, "
-           "DNS and the firewall";
+           "addresses, DNS and the firewall";
   }
   if (!is_writable) {
-    return "start it if it is stopped; if it has moved, put the current address of any member in this node's "
-           "join setting";
+    return "start it if it is stopped; if it has moved, put the current address of any member in the join "
+           "setting of the node that cannot reach it";
   }
   if (node.is_address_taken) {
     return fmt::format(
@@ -38,7 +37,8 @@ std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writabl
   // A node aborts if a majority of the voters has restarted from old copies of their data. The observer
   // cannot see why a node has stopped, so the remedy always warns against wiping the node.
   constexpr const char* kStartAndReadLog =
-      "start the node; if its log says \"do not wipe this node\", do not replace or remove it";
+      "start the node, or restart it if it hangs; if its log says \"do not wipe this node\", do not "
+      "replace or remove it";
   if (is_ca_rotating) {
     return fmt::format(
         "{}; if its machine is lost, run parley cluster remove {}, because the CA rotation waits for every "
@@ -65,18 +65,20 @@ struct AddressProblemDescriber {
   }
 
   Finding operator()(const AddressProblem::UnknownHost& unknown) const {
-    return {kSubject, Health::wrong,
-            fmt::format("{} does not respond, and its host {} is not the peer address of any member", setting,
-                        unknown.host),
-            fmt::format("if the host is a machine that was removed from the cluster, {}; otherwise check the "
-                        "firewall, and any proxy, router or floating address in front of the nodes",
-                        remedy_for_removed_machine())};
+    return {
+        kSubject, Health::wrong,
+        fmt::format("{} does not respond, and its host {} is not the peer address of any member", setting,
+                    unknown.host),
+        fmt::format("if the host is a proxy or a floating address, check that it is up and reaches a node "
+                    "that is ready, and check the firewall; if it is a machine that was removed from the "
+                    "cluster, {}",
+                    remedy_for_removed_machine())};
   }
 
   Finding operator()(AddressProblem::SharedAddressClosed /*cause*/) const {
     return {kSubject, Health::wrong, setting + " does not respond",
-            "start the node or the proxy to which this address leads; if it is running, check DNS and the "
-            "firewall"};
+            "start the node or the proxy to which this address leads; if it is running, check DNS, the "
+            "firewall, and whether the proxy reaches a node that is ready"};
   }
 
   Finding operator()(AddressProblem::ProxyError error) const {

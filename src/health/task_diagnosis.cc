@@ -188,8 +188,7 @@ void add_backup_findings(const BackupState& backups, std::int64_t now_unix_s,
         {kBackups, Health::warning,
          backups.location + " is on a local disk, so each backup would be lost with the machine that made it",
          "change the backup-to setting to an s3:// bucket or a network folder, unless another program copies "
-         "the folder "
-         "elsewhere"});
+         "the folder elsewhere"});
   }
 }
 

@@ -78,16 +78,20 @@ std::expected<std::string, std::string> get(const base::Address& node, const std
   return *std::move(body);
 }
 
-std::optional<unsigned> get_status(const base::FileDescriptor& socket, const base::WebAddress& server,
-                                   const std::string& path, steady_clock::time_point deadline) {
+std::expected<unsigned, NoStatus> get_status(const base::FileDescriptor& socket,
+                                             const base::WebAddress& server, const std::string& path,
+                                             steady_clock::time_point deadline) {
   Exchange exchange =
       start_get(socket, server.host_port, server.path + path, server.scheme == base::WebScheme::https);
   while (!exchange.status() && !exchange.has_ended()) {
     if (!advance_when_ready(exchange, socket, deadline)) {
-      return std::nullopt;
+      return std::unexpected(NoStatus::timed_out);
     }
   }
-  return exchange.status();
+  if (const auto status = exchange.status()) {
+    return *status;
+  }
+  return std::unexpected(NoStatus::connection_failed);
 }
 
 }  // namespace parley::http_client

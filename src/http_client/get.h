@@ -3,8 +3,8 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <expected>
-#include <optional>
 #include <string>
 
 #include "base/net/address.h"
@@ -19,10 +19,17 @@ namespace parley::http_client {
 [[nodiscard]] std::expected<std::string, std::string> get(const base::Address& node, const std::string& path,
                                                           std::chrono::steady_clock::time_point deadline);
 
+enum class NoStatus : std::uint8_t {
+  timed_out,
+  connection_failed,  // The TLS handshake failed, the server closed the connection, or it does not speak
+                      // HTTP.
+};
+
 // Sends GET `path` on `socket`, which must be connected to `server`, and returns the HTTP status. `path` is
-// relative to the path of `server`. Returns nullopt if no HTTP response arrives before the deadline.
-[[nodiscard]] std::optional<unsigned> get_status(const base::FileDescriptor& socket,
-                                                 const base::WebAddress& server, const std::string& path,
-                                                 std::chrono::steady_clock::time_point deadline);
+// relative to the path of `server`.
+[[nodiscard]] std::expected<unsigned, NoStatus> get_status(const base::FileDescriptor& socket,
+                                                           const base::WebAddress& server,
+                                                           const std::string& path,
+                                                           std::chrono::steady_clock::time_point deadline);
 
 }  // namespace parley::http_client

@@ -184,7 +184,7 @@ class Safeguards(ProgramTest):
         self.assertIn(f"--advertise-client {client} of node 1 leads through 127.0.0.2 to node 2", output)
         self.assertNotIn("node 1 reports", output)
 
-    def test_doctor_connects_only_once_to_a_shared_web_address(self) -> None:
+    def test_doctor_connects_only_once_to_a_shared_web_address_and_reports_its_silence(self) -> None:
         # Simultaneous probes can overflow a proxy's listen queue, and the proxy then seems to be down.
         proxy = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         cluster = self.cluster(3)
@@ -192,7 +192,9 @@ class Safeguards(ProgramTest):
             node: ["--advertise-http", f"http://127.0.0.1:{proxy.getsockname()[1]}"] for node in cluster.ids
         }
         cluster.start()
-        self.parley("cluster", "doctor", "--data", "n1", code=None)
+        # The proxy never sends a response, like one that waits for a node to become ready.
+        output = self.parley("cluster", "doctor", "--data", "n1", code=1)
+        self.assertRegex(output, r"--advertise-http \S+ of nodes [123, ]+ does not respond")
         proxy.setblocking(False)
         proxy.accept()[0].close()
         self.assertRaises(BlockingIOError, proxy.accept)
@@ -211,6 +213,7 @@ class Safeguards(ProgramTest):
         output = self.parley("cluster", "doctor", "--data", "n1", code=1)
         self.assertIn(finding, output)
         self.assertNotRegex(output, "node [12] does not respond")
+        self.assertNotIn("3 of 3", output, "node 3 has only just stopped, but must not count as working")
 
     def test_doctor_reports_a_proxy_that_reaches_no_node(self) -> None:
         class Proxy(http.server.BaseHTTPRequestHandler):

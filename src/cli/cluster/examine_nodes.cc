@@ -26,6 +26,7 @@ using health::AddressProblem;
 struct AddressProbe {
   bool is_open = false;  // Something responded at the address.
   std::vector<AddressProblem> problems{};
+  bool is_shared = false;  // Several members advertise the address.
 };
 
 health::NodeAddresses addresses_of(const v1::Node& node) {
@@ -121,15 +122,19 @@ AddressProbe probe_web_address(const base::WebAddress& web_app, const v1::GetSta
                                tls::BlockingConnection::Time deadline) {
   constexpr const char* kFlag = "--advertise-http";
   const base::Address& address = web_app.host_port;
+  // Either probe may take until the deadline, so they run side by side.
+  auto outside_hosts =
+      std::async(std::launch::async, [&] { return probe_outside_hosts(kFlag, address, status, deadline); });
   const health::WebProbe web = health::probe_web_app(web_app, deadline);
-  AddressProbe probe{.is_open = web.accepts_connections,
-                     .problems = probe_outside_hosts(kFlag, address, status, deadline)};
+  const auto advertisers = std::ranges::count(
+      status.nodes(), web_app, [](const v1::Node& node) { return addresses_of(node).web_address(); });
+  AddressProbe probe{.is_open = web.has_responded,
+                     .problems = outside_hosts.get(),
+                     .is_shared = address.port != 0 && advertisers > 1};
   if (web.proxy_error) {
     probe.problems.push_back({kFlag, base::to_string(address), *web.proxy_error});
   }
-  const auto advertisers = std::ranges::count(
-      status.nodes(), web_app, [](const v1::Node& node) { return addresses_of(node).web_address(); });
-  if (!probe.is_open && probe.problems.empty() && address.port != 0 && advertisers > 1) {
+  if (probe.is_shared && !probe.is_open && probe.problems.empty()) {
     probe.problems.push_back(
         {kFlag, describe_closed_address(address, deadline), AddressProblem::SharedAddressClosed()});
   }
@@ -140,10 +145,10 @@ AddressProbe probe_web_address(const base::WebAddress& web_app, const v1::GetSta
 // set.
 void record_probe(const char* flag, const base::Address& address, AddressProbe probe,
                   tls::BlockingConnection::Time deadline, health::NodeObservation& observation) {
-  // An unknown host may be a proxy. Report it only if the member is running but does not respond at this
-  // address.
+  // An unknown host may be a proxy, so do not report it if the address responds. Nor report it for a stopped
+  // member's own address, because the stopped member explains the silence.
   const bool is_running = observation.report || observation.is_in_contact;
-  if (probe.is_open || !is_running) {
+  if (probe.is_open || (!is_running && !probe.is_shared)) {
     std::erase_if(probe.problems, [](const AddressProblem& problem) {
       return std::holds_alternative<AddressProblem::UnknownHost>(problem.cause);
     });

@@ -114,32 +114,78 @@ base::Result<v1::GetStatusResponse> read_status_with_addresses(client::AdminClie
   }
 }
 
+// What `doctor` has observed of the cluster.
+struct Examination {
+  v1::GetStatusResponse status;          // The local node's status.
+  std::vector<NodeObservation> nodes{};  // Empty if the local node is not a member of a cluster.
+  std::vector<Finding> task_findings{};
+};
+
+base::Result<Examination> examine_cluster(const CliContext& context, client::AdminClient& admin) {
+  const auto status = read_status_with_addresses(admin, context.timeout());
+  if (!status) {
+    return std::unexpected(status.error());
+  }
+  if (status->cluster_id().empty()) {
+    return Examination{*status};
+  }
+  const auto deadline = std::chrono::steady_clock::now() + context.timeout() / 2;
+  auto nodes = std::async(std::launch::async, examine_nodes, std::cref(*status), deadline);
+  std::vector<Finding> task_findings = fetch_task_findings(context, admin);
+  return Examination{*status, nodes.get(), std::move(task_findings)};
+}
+
+// A member still counts as in contact for about a second after it has stopped. If a member counts as in
+// contact but has not responded to the probes, this function waits up to two seconds for that contact to end.
+// Returns true if the contact has ended, which means that `nodes` is out of date.
+bool wait_for_lost_contact(const CliContext& context, client::AdminClient& admin,
+                           const std::vector<NodeObservation>& nodes) {
+  std::set<std::uint32_t> suspects;
+  for (const NodeObservation& node : nodes) {
+    if (node.is_in_contact && !node.report && !node.closed_ports.empty()) {
+      suspects.insert(node.id);
+    }
+  }
+  const auto is_lost = [&suspects](const v1::Node& member) {
+    return suspects.contains(member.id()) && !member.healthy();
+  };
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+  while (!suspects.empty() && std::chrono::steady_clock::now() < deadline) {
+    const auto status = admin.status({.timeout = context.timeout(), .stop = {}});
+    if (status && std::ranges::any_of(status->nodes(), is_lost)) {
+      return true;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+  return false;
+}
+
 ExitCode run_doctor(CliContext& context, const std::string& data) {
   auto admin = connect_to_local_node(context, data);
   if (!admin) {
     return admin.error();
   }
-  const auto status = read_status_with_addresses(*admin, context.timeout());
-  if (!status) {
-    return context.fail(status.error());
+  auto examination = examine_cluster(context, *admin);
+  if (examination && wait_for_lost_contact(context, *admin, examination->nodes)) {
+    examination = examine_cluster(context, *admin);
   }
-  if (status->cluster_id().empty()) {
-    print_finding(health::diagnose_non_member(status->trouble()), context.json());
+  if (!examination) {
+    return context.fail(examination.error());
+  }
+  const auto& [status, nodes, task_findings] = *examination;
+  if (status.cluster_id().empty()) {
+    print_finding(health::diagnose_non_member(status.trouble()), context.json());
     return ExitCode::refused;
   }
-  const auto deadline = std::chrono::steady_clock::now() + context.timeout() / 2;
-  auto examination = std::async(std::launch::async, examine_nodes, std::cref(*status), deadline);
-  const std::vector<Finding> task_findings = fetch_task_findings(context, *admin);
-  const std::vector<NodeObservation> nodes = examination.get();
   if (const auto removal =
-          status->writable() ? std::nullopt : health::diagnose_removal(nodes, status->node_id())) {
+          status.writable() ? std::nullopt : health::diagnose_removal(nodes, status.node_id())) {
     print_finding(*removal, context.json());
     return ExitCode::refused;
   }
   const bool is_ca_rotating =
       std::ranges::count(task_findings, health::kRotationSubject, &Finding::subject) > 0;
-  std::vector<Finding> findings = health::diagnose(nodes, status->writable(), {}, is_ca_rotating);
-  if (const auto found = status->writable() ? has_admin(*admin, context.timeout() / 2) : std::nullopt) {
+  std::vector<Finding> findings = health::diagnose(nodes, status.writable(), {}, is_ca_rotating);
+  if (const auto found = status.writable() ? has_admin(*admin, context.timeout() / 2) : std::nullopt) {
     findings.push_back(health::diagnose_admins(*found));
   }
   findings.insert(findings.end(), task_findings.begin(), task_findings.end());
