@@ -33,7 +33,7 @@ std::string note_with_working_voters(std::uint32_t working_voters) {
 TEST(ClusterStatus, NoteSaysHowManyVotersMayFailOrThatTheMajorityIsLost) {
   using ::testing::HasSubstr;
   EXPECT_THAT(note_with_working_voters(3), HasSubstr("the chat survives the loss of 1 of the voters"));
-  EXPECT_THAT(note_with_working_voters(2), HasSubstr("one more failure will stop the chat"));
+  EXPECT_THAT(note_with_working_voters(2), HasSubstr("the chat stops if one more voter fails"));
   EXPECT_THAT(
       note_with_working_voters(1),
       HasSubstr("only nodes 1, 2, 3 can vote, and fewer than a majority of the voters are known to work"));
@@ -43,7 +43,7 @@ TEST(ClusterStatus, NoteSaysHowManyVotersMayFailOrThatTheMajorityIsLost) {
 TEST(ClusterStatus, NoteDoesNotCountAVoterThatDidNotRespond) {
   const v1::GetStatusResponse status = status_with_working_voters(3);
   EXPECT_THAT(format_status_table(status, {{1, status}, {2, status}}, true).back(),
-              ::testing::HasSubstr("one more failure will stop the chat"));
+              ::testing::HasSubstr("the chat stops if one more voter fails"));
 }
 
 TEST(ClusterStatus, NoteNamesTheHealthyNodesThatTheCommandCouldNotQuery) {

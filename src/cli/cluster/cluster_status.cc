@@ -93,7 +93,7 @@ std::string describe_tolerance(int spare_voters) {
   if (spare_voters < 0) {
     return "fewer than a majority of the voters are known to work";
   }
-  return spare_voters == 0 ? "one more failure will stop the chat"
+  return spare_voters == 0 ? "the chat stops if one more voter fails"
                            : fmt::format("the chat survives the loss of {} of the voters", spare_voters);
 }
 

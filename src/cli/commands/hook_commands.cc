@@ -100,9 +100,8 @@ ExitCode create_hook(RpcHelper& rpc, const HookArgs& args, v1::HookKind kind) {
         print_hook_secret(kind, response.position(), *prefix + response.secret());
         if (!args.room && bot->rooms().empty()) {
           print_stderr(
-              "the bot has not joined any room, so the hook receives only direct messages; see parley admin "
-              "bot "
-              "add-room");
+              "the bot has not joined any room, so the hook receives only direct messages; see "
+              "parley admin bot add-room");
         }
       });
 }

@@ -67,7 +67,7 @@ class SimulatedNetwork {
   // Returns true if both directions have been connected and free of faults, with neither node frozen, since
   // `since`. A reset() after which the nodes reconnect at once does not count as a fault.
   [[nodiscard]] bool is_undisturbed_since(base::NodeId one, base::NodeId other, Time since) const;
-  // Returns how many snapshot pieces delay_and_duplicate() has affected.
+  // Returns how many snapshot pieces were lost, delayed or duplicated because of delay_and_duplicate().
   [[nodiscard]] std::uint64_t disturbed_pieces() const { return disturbed_pieces_; }
 
  private:

@@ -50,8 +50,9 @@ export class WriteProgress {
     return this.isUnknown ? 'again' : 'stop';
   }
 
-  // Records that the request id could not be replaced by a new one, because another attempt with the old id may still
-  // succeed, for example an attempt that another tab has started. The write's outcome is therefore unknown.
+  // Records that the request id could not be replaced by a new one, because another attempt with the old id
+  // may still succeed, for example an attempt that another tab has started. The write's outcome is therefore
+  // unknown.
   onIdKept(): void {
     this.idWasChanged = false;
     this.isUnknown = true;

@@ -60,8 +60,8 @@ function validate({ name, password }: Credentials, isNew: boolean): Problems {
   };
 }
 
-// Validates and submits the form. `attempts` is the number of failed submissions. The first field with an error
-// takes the focus whenever that number increases, even if the error is the same as before.
+// Validates and submits the form. `attempts` is the number of failed submissions. The first field with an
+// error takes the focus whenever that number increases, even if the error is the same as before.
 function useLoginSubmit({ typed, onSubmit }: Pick<LoginFormProps, 'typed' | 'onSubmit'>, isNew: boolean) {
   const [problems, setProblems] = useState<Problems>({});
   const [busy, setBusy] = useState(false);

@@ -70,7 +70,8 @@ function DefaultRooms({ admin }: { readonly admin: Admin }) {
     <section class="section">
       <h3>Default rooms</h3>
       <p>
-        When you check a public room, all current and future users are added to it automatically, except bots and disabled accounts. People can still leave the room.
+        When you check a public room, all current and future users are added to it automatically, except bots
+        and disabled accounts. People can still leave the room.
       </p>
       <ErrorNotice text={all?.ok === false ? all.message : problem} />
       {all?.ok && open.length === 0 && <p>There are no public rooms yet.</p>}

@@ -16,8 +16,8 @@ interface ActionFormProps<T> {
   readonly children: ComponentChildren;
 }
 
-// If the children include a Field with the prop `first`, that Field takes the focus when the form appears and after
-// an error.
+// If the children include a Field with the prop `first`, that Field takes the focus when the form appears and
+// after an error.
 export function ActionForm<T>({
   action,
   isDangerous = false,

@@ -61,7 +61,8 @@ export class RenderedRange<Item extends Keyed> {
     );
   }
 
-  // Renders the message at `index` and about one screen around it, so that the list can be scrolled to that message.
+  // Renders the message at `index` and about one screen around it, so that the list can be scrolled to that
+  // message.
   include(index: number, screenful: number): void {
     const wanted = rangeAround(index, this.messages_.length, screenful);
     const { first, last } = this.range_;
