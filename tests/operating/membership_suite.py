@@ -140,7 +140,8 @@ class Membership(ProgramTest):
         self.assertEqual(self.status(machines, 2)["clusterId"], self.status(machines, 1)["clusterId"])
         self.assert_no_warning(machines)
         self.assertIn(
-            "only node 1 can vote, and the chat stops if one more voter fails; node 2 will vote when a third node joins",
+            "only node 1 can vote, and the chat stops if one more voter fails; "
+            "node 2 will vote when a third node joins",
             self.parley("cluster", "status", "--data", machines.data_folder(1)),
         )
 

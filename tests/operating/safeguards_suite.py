@@ -215,6 +215,12 @@ class Safeguards(ProgramTest):
         self.assertNotRegex(output, "node [12] does not respond")
         self.assertNotIn("3 of 3", output, "node 3 has only just stopped, but must not count as working")
 
+    def test_doctor_counts_none_of_the_nodes_that_have_just_stopped(self) -> None:
+        cluster, _ = self.start_cluster_with_message(3)
+        cluster.stop_node(2)
+        cluster.stop_node(3)
+        self.assertIn("reachable voters: 1 of 3", self.parley("cluster", "doctor", "--data", "n1", code=1))
+
     def test_doctor_reports_a_proxy_that_reaches_no_node(self) -> None:
         class Proxy(http.server.BaseHTTPRequestHandler):
             def do_GET(self) -> None:

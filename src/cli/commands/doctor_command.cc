@@ -135,9 +135,9 @@ base::Result<Examination> examine_cluster(const CliContext& context, client::Adm
   return Examination{*status, nodes.get(), std::move(task_findings)};
 }
 
-// A member still counts as in contact for about a second after it has stopped. If a member counts as in
-// contact but has not responded to the probes, this function waits up to two seconds for that contact to end.
-// Returns true if the contact has ended, which means that `nodes` is out of date.
+// A member still counts as in contact for about a second after it has stopped. If members count as in contact
+// but have not responded to the probes, this function waits up to two seconds for all of those contacts to
+// end. Returns true if at least one has ended, which means that `nodes` is out of date.
 bool wait_for_lost_contact(const CliContext& context, client::AdminClient& admin,
                            const std::vector<NodeObservation>& nodes) {
   std::set<std::uint32_t> suspects;
@@ -146,18 +146,21 @@ bool wait_for_lost_contact(const CliContext& context, client::AdminClient& admin
       suspects.insert(node.id);
     }
   }
-  const auto is_lost = [&suspects](const v1::Node& member) {
-    return suspects.contains(member.id()) && !member.healthy();
-  };
+  const std::size_t initial_count = suspects.size();
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(2);
   while (!suspects.empty() && std::chrono::steady_clock::now() < deadline) {
-    const auto status = admin.status({.timeout = context.timeout(), .stop = {}});
-    if (status && std::ranges::any_of(status->nodes(), is_lost)) {
-      return true;
-    }
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    const auto status = admin.status({.timeout = context.timeout(), .stop = {}});
+    if (!status) {
+      break;
+    }
+    for (const v1::Node& member : status->nodes()) {
+      if (!member.healthy()) {
+        suspects.erase(member.id());
+      }
+    }
   }
-  return false;
+  return suspects.size() < initial_count;
 }
 
 ExitCode run_doctor(CliContext& context, const std::string& data) {
