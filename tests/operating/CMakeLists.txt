@@ -1,7 +1,7 @@
 # Python suites that use the programs of this build as an operator would. The folder soak has the longer runs, which
 # share the fixtures of this folder.
 set(suites
-  acme_suite activity_suite background_tasks_suite backup_suite ca_rotation_suite certificates_suite
+  acme_suite activity_suite background_tasks_suite backup_suite ca_rotation_suite certificates_suite doctor_suite
   file_membership_suite files_suite health_suite hooks_suite membership_suite monitoring_suite people_suite push_suite
   rooms_suite safeguards_suite scheduled_backup_suite setup_suite starvation_suite tls_suite tutorial_suite
   version_suite watchers_suite)

@@ -4,16 +4,14 @@ import json
 import shutil
 import ssl
 import subprocess
-import threading
 import time
 import unittest
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from contextlib import AbstractContextManager
 from pathlib import Path
 
 from fixtures import BUILD, TIMEOUT_S, Cluster, ProgramTest, free_port, inbox, register, send, wait_until
+from stub_http_server import serve_http
 
 
 class Machines(Cluster):
@@ -48,27 +46,10 @@ class Machines(Cluster):
         wait_until(lambda: all(self.is_ready(node) for node in nodes), f"nodes {nodes} are ready", 60)
 
 
-@contextmanager
-def serve_metrics_of_old_release(port: int) -> Iterator[None]:
+def serve_metrics_of_old_release(port: int) -> AbstractContextManager[int]:
     """Imitates a healthy node of release 0.1.2, which does not have the metric parley_cluster_info."""
-
-    class Handler(BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            body = b'parley_build_info{version="0.1.2"} 1\nparley_term 1\nparley_writable 1\n'
-            self.send_response(200)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-        def log_message(self, *_: object) -> None:
-            pass
-
-    with ThreadingHTTPServer(("127.0.0.1", port), Handler) as server:
-        threading.Thread(target=server.serve_forever, args=(0.05,)).start()
-        try:
-            yield
-        finally:
-            server.shutdown()
+    metrics = b'parley_build_info{version="0.1.2"} 1\nparley_term 1\nparley_writable 1\n'
+    return serve_http(lambda _: (200, metrics), port)
 
 
 class Membership(ProgramTest):
