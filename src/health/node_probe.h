@@ -48,9 +48,9 @@ struct WebProbe {
   std::optional<AddressProblem::ProxyError> proxy_error{};
 };
 
-// Requests /healthz at `address`, on a single connection. A server that accepts the connection but stays
-// silent until the deadline has not responded. For example, Caddy holds a request while it waits for a ready
-// node.
+// Requests /healthz at `address`, on a single connection. `has_responded` is false if no connection can be
+// made, or if the request times out. A timeout counts as a failure because a proxy that reaches no node may
+// hold the request instead of rejecting it, as Caddy does.
 [[nodiscard]] WebProbe probe_web_app(const base::WebAddress& address,
                                      std::chrono::steady_clock::time_point deadline);
 

@@ -19,10 +19,11 @@ namespace parley::http_client {
 [[nodiscard]] std::expected<std::string, std::string> get(const base::Address& node, const std::string& path,
                                                           std::chrono::steady_clock::time_point deadline);
 
+// The reason why get_status() has received no HTTP status.
 enum class NoStatus : std::uint8_t {
   timed_out,
-  connection_failed,  // The TLS handshake failed, the server closed the connection, or it does not speak
-                      // HTTP.
+  // The TLS handshake failed, the server closed the connection, or the response was not HTTP.
+  connection_failed,
 };
 
 // Sends GET `path` on `socket`, which must be connected to `server`, and returns the HTTP status. `path` is

@@ -145,8 +145,8 @@ AddressProbe probe_web_address(const base::WebAddress& web_app, const v1::GetSta
 // set.
 void record_probe(const char* flag, const base::Address& address, AddressProbe probe,
                   tls::BlockingConnection::Time deadline, health::NodeObservation& observation) {
-  // An unknown host may be a proxy, so do not report it if the address responds. Nor report it for a stopped
-  // member's own address, because the stopped member explains the silence.
+  // An unknown host is not a problem if the address responds, because the host may be a proxy. It is also
+  // left out if only a stopped member advertises the address, because that member gets a finding of its own.
   const bool is_running = observation.report || observation.is_in_contact;
   if (probe.is_open || (!is_running && !probe.is_shared)) {
     std::erase_if(probe.problems, [](const AddressProblem& problem) {

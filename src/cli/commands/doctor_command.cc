@@ -135,9 +135,10 @@ base::Result<Examination> examine_cluster(const CliContext& context, client::Adm
   return Examination{*status, nodes.get(), std::move(task_findings)};
 }
 
-// A member still counts as in contact for about a second after it has stopped. If members count as in contact
-// but have not responded to the probes, this function waits up to two seconds for all of those contacts to
-// end. Returns true if at least one has ended, which means that `nodes` is out of date.
+// The local node reports a member as healthy for about a second after that member has stopped. So if members
+// are reported as healthy but did not respond to the probes, this function waits up to two seconds for the
+// status to change. Returns true if any of them is then reported as unhealthy, so that `nodes` is out of
+// date.
 bool wait_for_lost_contact(const CliContext& context, client::AdminClient& admin,
                            const std::vector<NodeObservation>& nodes) {
   std::set<std::uint32_t> suspects;

@@ -34,8 +34,8 @@ using SettingChanges = std::map<std::string, std::optional<std::string>>;
 [[nodiscard]] std::string default_settings_file();
 
 // Reads the path of the data folder from the file at default_settings_file(). Returns that path if a node has
-// run in the folder, and otherwise returns an empty string. Unless PARLEYD_CONFIG is set, only root gets a
-// result.
+// run in the folder, and otherwise returns an empty string. Also returns an empty string if PARLEYD_CONFIG is
+// not set and the process does not run as root.
 [[nodiscard]] std::string find_installed_data_folder();
 
 }  // namespace parley::cli

@@ -55,11 +55,12 @@ Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver, 
     return obsolete_if(response->next_term.value() <= lowest_term &&
                        (response->granted || term <= lowest_term));
   }
-  // The model checker explores a step only if the acting node's term is at least `open_term` afterwards. Most
-  // messages cannot raise the receiver's term above the message's term, so they are no longer current if that
-  // term is below `open_term`. A TimeoutNow of term T is an exception, because it starts an election in term
-  // T + 1. It is kept if T + 1 is at least `open_term`, unless the receiver's term would exceed T even after
-  // a crash.
+  // The model checker explores a step only if the acting node's term is at least `open_term` afterwards. A
+  // message raises the receiver's term at most to the message's own term, so a message with a term below
+  // `open_term` is not `Relevance::current`.
+  //
+  // A TimeoutNow is the exception: with term T, it makes the receiver start an election in term T + 1. It is
+  // therefore obsolete only if T + 1 is below `open_term`, or if the receiver has left term T for good.
   if (has_body<raft::TimeoutNow>(message)) {
     return obsolete_if(term < lowest_term || term + 1 < open_term);
   }
