@@ -1,8 +1,8 @@
 # Python suites that use the programs of this build as an operator would. The folder soak has the longer runs, which
 # share the fixtures of this folder.
 set(suites
-  acme_suite activity_suite background_tasks_suite backup_suite ca_rotation_suite certificates_suite doctor_suite
-  file_membership_suite files_suite health_suite hooks_suite membership_suite monitoring_suite people_suite push_suite
+  acme_suite activity_suite background_tasks_suite backup_suite ca_rotation_suite certificates_suite
+  file_membership_suite files_suite hooks_suite membership_suite monitoring_suite people_suite push_suite
   rooms_suite safeguards_suite scheduled_backup_suite setup_suite starvation_suite tls_suite tutorial_suite
   version_suite watchers_suite)
 if(TARGET parley_installed)
@@ -39,6 +39,8 @@ add_dependencies(tls_suite parley_exit_preload parley_stalled_unlink_preload)
 
 parley_python_suite(erasure/purge_suite.py
   DEPENDS parley parleyd parley_fault_preload IMPORTS_FROM operating TIMEOUT 400)
+parley_python_suite(health/doctor_suite.py DEPENDS parley parleyd IMPORTS_FROM operating TIMEOUT 400)
+parley_python_suite(health/health_suite.py DEPENDS parley parleyd IMPORTS_FROM operating TIMEOUT 400)
 parley_python_suite(file_store/file_store_suite.py DEPENDS parley parleyd IMPORTS_FROM operating TIMEOUT 400)
 if(PARLEY_SANITIZER STREQUAL "")
   parley_python_suite(erasure/erasure_suite.py
