@@ -25,8 +25,8 @@ The lab
   model_check [ARGUMENT…]   explore every interleaving of the Raft core, by default within the large preset bounds
 
 Repeated and sanitized test runs
-  process [N]               run the process suites N times, or until one fails (default 10)
-  asan                      run the simulator's tests and all process suites under AddressSanitizer and UBSan
+  process [N]               run the process suites N times, or until one fails (default 10; needs root)
+  asan                      run the simulator's tests and all process suites under AddressSanitizer and UBSan (needs root)
   tsan                      run the tests of the log and the node under ThreadSanitizer; do so after changing threads
 
 Faults on real processes
@@ -234,27 +234,29 @@ build_replay_program() (
     --no-warn-unused-cli >/dev/null
   ninja -C build/release -j "$CPU_COUNT" replay_log
 )
-# Replays the pairs of log and state format in state_hashes.txt with each earlier release, and compares the state
-# hashes. Skips the formats that a release does not know.
+# Replays the logs that state_hashes.txt and hash_sums.txt list with each earlier release, and compares the results.
+# Skips the formats that a release does not know. Only the lines of hash_sums.txt have a row budget.
 soak_replay() {
-  local release commit newest_format log format expected actual folder passed=0 failed=0
+  local release commit newest_format log format expected budget actual folder passed=0 failed=0
   require_packages old_releases
   for release in "${replayed_releases[@]}"; do
     commit=${release%:*} newest_format=${release#*:}
     heading "replaying the recorded logs with the release $commit, up to state format $newest_format"
     build_replay_program "$commit"
     folder=build/replay/$commit/build/release
-    while read -r log format expected; do
+    while read -r log format expected budget; do
       ((format <= newest_format)) || continue
       rm -f "$folder"/state.db*
-      actual=$("$folder/replay_log" "tests/chat/replay/logs/$log" "$format" "$folder/state.db") || actual=none
+      actual=$("$folder/replay_log" "tests/chat/replay/logs/$log" "$format" "$folder/state.db" ${budget:+"$budget"}) ||
+        actual=none
       if [[ $actual == "$expected" ]]; then
         ((++passed))
       else
         ((++failed))
-        echo "FAILED: $commit replays $log in format $format to the hash $actual, but $expected is expected"
+        echo "FAILED: $commit replays $log in format $format${budget:+ with the row budget $budget} to $actual," \
+          "but $expected is expected"
       fi
-    done <tests/chat/replay/state_hashes.txt
+    done < <(cat tests/chat/replay/{state_hashes,hash_sums}.txt)
   done
   echo "$passed passed, $failed failed"
   ((passed > 0 && failed == 0))

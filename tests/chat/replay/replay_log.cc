@@ -1,6 +1,8 @@
-// Usage: replay_log LOG MAX_FORMAT STATE_FILE
+// Usage: replay_log LOG MAX_FORMAT STATE_FILE [ROW_BUDGET]
 //
-// Replays a recorded log into a new state file, as replay_test.cc does, and prints the state hash.
+// Replays a recorded log into a new state file, as replay_test.cc does, and prints the state hash. If
+// ROW_BUDGET is given, the program uses it as the number of rows that one command may touch, and prints the
+// sum of the state hashes after all entries instead.
 //
 // `./dev soak replay` compiles this file against the state machines of earlier releases. The file may
 // therefore use only the headers and functions that every release from 0.1.3 on has. In particular, it cannot
@@ -8,12 +10,22 @@
 #include <cstdint>
 #include <fstream>
 #include <iostream>
+#include <numeric>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/hex.h"
 #include "chat/state_machine.h"
+
+// Older releases have this header in another folder.
+#if __has_include("chat/model/format_limits.h")
+#include "chat/model/format_limits.h"
+#else
+#include "chat/format_limits.h"
+#endif
 
 namespace parley::chat {
 namespace {
@@ -41,8 +53,10 @@ bool apply_no_op(auto& machine) {
   }
 }
 
-// Returns false if a line of the log cannot be read or applied.
-bool replay(StateMachine& machine, std::istream& log, int max_format) {
+// Returns the state hash after each entry. Returns nullopt if a line of the log cannot be read or applied, or
+// if the state has no hash.
+std::optional<std::vector<std::uint64_t>> replay(StateMachine& machine, std::istream& log, int max_format) {
+  std::vector<std::uint64_t> hashes;
   int format = 0;
   std::int64_t cluster_time_ms = 0;
   std::int64_t wall_unix_ms = 0;
@@ -50,17 +64,19 @@ bool replay(StateMachine& machine, std::istream& log, int max_format) {
   while (log >> format >> cluster_time_ms >> wall_unix_ms >> hex) {
     const auto command = base::from_hex(hex);
     if (!command) {
-      return false;
+      return std::nullopt;
     }
     const bool is_applied =
         format > max_format
             ? apply_no_op(machine)
             : machine.apply(machine.applied().next(), {cluster_time_ms, wall_unix_ms}, *command).has_value();
-    if (!is_applied) {
-      return false;
+    const auto hash = machine.hash();
+    if (!is_applied || !hash) {
+      return std::nullopt;
     }
+    hashes.push_back(hash->value);
   }
-  return log.eof();
+  return log.eof() && !hashes.empty() ? std::optional(hashes) : std::nullopt;
 }
 
 }  // namespace
@@ -69,26 +85,30 @@ bool replay(StateMachine& machine, std::istream& log, int max_format) {
 int main(int argc, char** argv) {
   namespace chat = parley::chat;
   const std::span arguments(argv, static_cast<std::size_t>(argc));
-  if (arguments.size() != 4) {
-    std::cerr << "usage: replay_log LOG MAX_FORMAT STATE_FILE\n";
+  if (arguments.size() != 4 && arguments.size() != 5) {
+    std::cerr << "usage: replay_log LOG MAX_FORMAT STATE_FILE [ROW_BUDGET]\n";
     return 2;
   }
-  const auto opened = chat::StateMachine::open({.path = arguments[3]});
+  const bool has_row_budget = arguments.size() == 5;
+  chat::FormatLimits limits;
+  if (has_row_budget) {
+    limits.max_rows_per_command = std::stoul(arguments[4]);
+  }
+  const auto opened = chat::StateMachine::open_for_test({.path = arguments[3]}, limits);
   if (!opened) {
     std::cerr << "cannot open the state file: " << opened.error().what << '\n';
     return 1;
   }
   chat::StateMachine& machine = **opened;
   std::ifstream log(arguments[1]);
-  if (!chat::bootstrap(machine) || !chat::replay(machine, log, std::stoi(arguments[2]))) {
-    std::cerr << "cannot read or apply the entry after position " << machine.applied().value() << '\n';
+  const auto hashes =
+      chat::bootstrap(machine) ? chat::replay(machine, log, std::stoi(arguments[2])) : std::nullopt;
+  if (!hashes) {
+    std::cerr << "cannot replay the log beyond position " << machine.applied().value() << '\n';
     return 1;
   }
-  const auto hash = machine.hash();
-  if (!hash) {
-    std::cerr << "the state has no hash\n";
-    return 1;
-  }
-  std::cout << hash->value << '\n';
+  std::cout << (has_row_budget ? std::accumulate(hashes->begin(), hashes->end(), std::uint64_t{0})
+                               : hashes->back())
+            << '\n';
   return 0;
 }

@@ -5,8 +5,8 @@
 // state beyond that format, so the replay turns every such command into a no-op. `./dev soak replay` confirms
 // that the earlier releases compute the same hashes.
 //
-// The replay uses the default FormatLimits. The logs are too short to reach most of those limits, so this
-// test does not notice every change to them.
+// The logs are too short to reach most of the default FormatLimits, so these tests do not notice every change
+// to those limits. One test therefore lowers the row budget, to check where each bounded step stops.
 //
 // If a hash differs, nodes of different releases would diverge. Do not update the hash, unless you have
 // raised kStateHashVersion. Instead, restrict the changed rule to a new state format, as CONTRIBUTING.md
@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
+#include <numeric>
 #include <set>
 #include <string>
 #include <vector>
@@ -50,20 +51,48 @@ std::vector<RecordedEntry> read_log_of(const ExpectedHash& expected) {
   return read_recorded_log(file);
 }
 
+// Replays a log into a new state, and returns the state hash after each entry. Fails the test and returns
+// early if an entry cannot be applied.
+std::vector<std::uint64_t> replay_and_hash(const ExpectedHash& expected, const FormatLimits& limits) {
+  ChatHarness harness(limits);
+  StateMachine& machine = harness.machine();
+  std::vector<std::uint64_t> hashes;
+  for (const auto& [format, entry] : read_log_of(expected)) {
+    const Position position = machine.applied().next();
+    const bool is_applied = format > expected.max_format
+                                ? machine.apply_no_op(position).has_value()
+                                : machine.apply(position, entry.timestamp, entry.command).has_value();
+    if (!is_applied) {
+      ADD_FAILURE() << "cannot apply the entry at position " << position.value();
+      break;
+    }
+    hashes.push_back(machine.hash().value().value);
+  }
+  return hashes;
+}
+
 TEST(Replay, RecordedLogsProduceTheSameStateHashes) {
   for (const ExpectedHash& expected : read_expected_hashes()) {
     SCOPED_TRACE(expected.log_name + " in format " + std::to_string(expected.max_format));
-    ChatHarness harness;
-    StateMachine& machine = harness.machine();
-    for (const auto& [format, entry] : read_log_of(expected)) {
-      const Position position = machine.applied().next();
-      ASSERT_TRUE(format > expected.max_format
-                      ? machine.apply_no_op(position).has_value()
-                      : machine.apply(position, entry.timestamp, entry.command).has_value())
-          << "at position " << position.value();
-    }
-    EXPECT_EQ(machine.hash().value().value, expected.hash);
+    const std::vector<std::uint64_t> hashes = replay_and_hash(expected, {});
+    ASSERT_FALSE(hashes.empty());
+    EXPECT_EQ(hashes.back(), expected.hash);
   }
+}
+
+// A Sweep stops when it has used up its budget of rows, and a later Sweep continues the work. A release that
+// counted those rows differently would reach the same state in the end, but its states in between would
+// differ from those of the other nodes. This test therefore adds up the state hashes after all entries. Each
+// line of hash_sums.txt names a log, a state format, the expected sum, and the row budget for the replay.
+TEST(Replay, BoundedStepsStopAtTheSameRows) {
+  std::ifstream file(replay_folder() / "hash_sums.txt");
+  ExpectedHash expected;
+  for (std::size_t budget = 0; file >> expected.log_name >> expected.max_format >> expected.hash >> budget;) {
+    const std::vector<std::uint64_t> hashes = replay_and_hash(expected, {.max_rows_per_command = budget});
+    EXPECT_EQ(std::accumulate(hashes.begin(), hashes.end(), std::uint64_t{0}), expected.hash)
+        << expected.log_name << " in format " << expected.max_format << " with a budget of " << budget;
+  }
+  EXPECT_TRUE(file.eof()) << "cannot read all lines of hash_sums.txt";
 }
 
 TEST(Replay, EveryRecordedLogHasAnExpectedHash) {
