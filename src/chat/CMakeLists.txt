@@ -43,6 +43,7 @@ parley_library(parley_chat
     apply/erasure/apply_erasure.cc
     apply/erasure/erasure_tasks.cc
     apply/erasure/message_eraser.cc
+    apply/erasure/message_expiry.cc
     commands/command.cc
     commands/command_codec.cc
     commands/command_validator.cc

@@ -81,10 +81,7 @@ void CommandExecutor::sweep_rows_and_tasks(std::size_t& budget) {
   }
   budget -= store_.files.erase_expired(now_ms(), budget);
   sweep_deleted_accounts(budget);
-  if (store_.retention.next_pass_ms().value_or(INT64_MAX) <= now_ms()) {
-    store_.retention.begin_pass(store_.state_row.timestamp, position_);
-    store_.tasks.put({.kind = TaskKind::expire_messages});
-  }
+  begin_retention_pass_if_due();
   sweep_tasks(budget);
   sweep_results(budget);
 }

@@ -401,6 +401,8 @@ class CommandExecutor {
   //   the names of its accounts, including accounts that have left.
   [[nodiscard]] bool advance_erasure(Task& task, std::size_t& budget);
   [[nodiscard]] bool rename_groups(Task& task, std::size_t& budget);
+  // Queues the task for a retention pass, if a pass is due (chat/apply/erasure/message_expiry.cc).
+  void begin_retention_pass_if_due();
 
   // Maintenance commands (chat/apply/apply_sweep.cc). Each `budget` is the number of rows that the Sweep may
   // still touch.

@@ -1,9 +1,11 @@
 #include "chat/apply/erasure/erasure_tasks.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "chat/apply/activity_tasks.h"
+#include "chat/apply/erasure/message_expiry.h"
 #include "chat/apply/row_budget.h"
 #include "chat/apply/thread_followers.h"
 
@@ -127,28 +129,9 @@ bool ErasureTasks::clear_deleted_room(RoomId room) {
 }
 
 bool ErasureTasks::expire_messages() {
-  ErasureCursor cursor = store_.erasures.cursor({});
-  for (; may_continue(); budget_ = spend(budget_, 1)) {
-    const auto bounds =
-        store_.retention.expiry_bounds(cursor.conversation, store_.state_row.timestamp.wall_unix_ms);
-    if (bounds && !erase_messages({.below = *bounds}, cursor)) {
-      break;
-    }
-    cursor = {next_to_expire(cursor.conversation)};
-    if (cursor.conversation.is_none()) {
-      store_.erasures.erase_cursor({});
-      return true;
-    }
-  }
-  store_.erasures.put_cursor({}, cursor);
-  return false;
-}
-
-ConversationId ErasureTasks::next_to_expire(ConversationId after) {
-  if (store_.retention.days_for({}) == 0) {
-    return store_.retention.next_limited_room(after);
-  }
-  return store_.erasures.first_lane_from(after.next(), 0).value_or(ErasureCursor()).conversation;
+  RetentionPassStep step = advance_retention_pass(store_, limits_, position_, budget_);
+  event_ = std::move(step.event);
+  return step.is_finished;
 }
 
 bool ErasureTasks::erase_messages(const ErasureRule& rule, ErasureCursor& cursor) {

@@ -33,8 +33,6 @@ class ErasureTasks {
   [[nodiscard]] bool erase_messages_in_rooms(const Task& task);
   [[nodiscard]] bool clear_deleted_room(RoomId room);
   [[nodiscard]] bool expire_messages();
-  // Returns the next conversation that a retention pass must examine, or none.
-  [[nodiscard]] ConversationId next_to_expire(ConversationId after);
   // Erases the messages that `rule` selects in the cursor's conversation. Returns false if work remains.
   [[nodiscard]] bool erase_messages(const ErasureRule& rule, ErasureCursor& cursor);
   [[nodiscard]] bool may_continue() const { return budget_ > 0 && !event_; }
