@@ -249,7 +249,7 @@ test('an undeliverable message is marked as failed with its reason, and can be d
   await ben.deleteAccount();
   await chat.page.context().setOffline(false);
   await chat.expectStatus('too late', 'Failed');
-  await expect(chat.message('too late')).toContainText('This account no longer exists.');
+  await expect(chat.message('too late')).toContainText('Not sent. This account no longer exists.');
   await chat.message('too late').getByRole('button', { name: 'Discard' }).click();
   await expect(chat.message('too late')).toHaveCount(0);
 });

@@ -184,7 +184,7 @@ test('a refused message fails with its reason, and does not block the next one',
   timeline.send('good');
   await until(() => statuses(timeline).includes('committed') && statuses(timeline).includes('failed'));
   const failed = timeline.messages.value.find((message) => message.status === 'failed')!;
-  expect(failed).toMatchObject({ body: 'bad', failure: 'INVALID_BODY', canRetry: true });
+  expect(failed).toMatchObject({ body: 'bad', failure: 'Not sent. INVALID_BODY', canRetry: true });
   timeline.retry(failed.key);
   await until(() => statuses(timeline).join() === 'committed,committed');
   expect(new Set(cluster.sends).size).toBe(2); // The retry reused its request id.
@@ -219,7 +219,7 @@ test('a message with a forgotten request id is reported as unknown, and never re
   timeline.send('hello');
   await until(() => statuses(timeline)[0] === 'failed');
   const [message] = timeline.messages.value;
-  expect(message!.failure).toMatch(/confirm whether/);
+  expect(message!.failure).toBe("Couldn't confirm whether this message was sent.");
   expect(message!.canRetry).toBe(false);
   expect(cluster.sends.length).toBe(1);
 });

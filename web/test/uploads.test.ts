@@ -146,7 +146,7 @@ test("exceeding the account's quota is reported, and a retry creates the file ag
   cluster.files.isFull = true;
   send();
   await until(() => statuses(timeline)[0] === 'failed');
-  expect(timeline.messages.value[0]!.failure).toMatch(/reached your storage limit/u);
+  expect(timeline.messages.value[0]!.failure).toMatch(/^Not sent\. .*reached your storage limit/u);
   cluster.files.isFull = false;
   timeline.retry(timeline.messages.value[0]!.key);
   await expectArrivedOnce();

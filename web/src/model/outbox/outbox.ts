@@ -449,7 +449,7 @@ export class Outbox {
 
   async #fail(entry: OutboxEntry, error: AttemptError, isUnknown: boolean): Promise<void> {
     const reasonText = errorMessage({ reason: error.info?.reason ?? 'UNAVAILABLE', message: error.message });
-    const failure = isUnknown ? "Couldn't confirm whether this message was sent." : reasonText;
+    const failure = isUnknown ? "Couldn't confirm whether this message was sent." : `Not sent. ${reasonText}`;
     // Offer the user a retry only if the send is known to have had no effect and the refusal is not final.
     // Retrying after a final refusal is useless: the retry would use the same request id, and the cluster
     // would respond to that id with the same refusal.

@@ -104,10 +104,11 @@ export class UploadScheduler {
   }
 
   async #fail({ sequence }: OutboxEntry, error: unknown): Promise<void> {
-    const failure =
+    const reasonText =
       error instanceof CallError
         ? errorMessage(error)
         : 'This file can no longer be read. Please attach it again.';
+    const failure = `Not sent. ${reasonText}`;
     await this.#context.store.update(sequence, (stored) =>
       awaitsFiles(stored) ? { ...stored, state: 'failed', failure, canRetry: true } : stored,
     );

@@ -60,7 +60,7 @@ function SendProgress({ message, actions }: MessagePartProps) {
   if (message.status !== 'failed') return null;
   return (
     <div class="send-progress">
-      <span>{message.failure ?? 'Not delivered.'}</span>
+      <span>{message.failure ?? 'Not sent.'}</span>
       {message.canRetry !== false && (
         <button type="button" class="text-button" onClick={() => actions.retry(message.key)}>
           Retry
