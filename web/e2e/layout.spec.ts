@@ -171,3 +171,22 @@ test("a search result shows a thread's last reply once and in full, although the
   await expect.poll(() => lastReply.evaluate((text) => text.scrollWidth - text.clientWidth)).toBe(0);
   await expect(search.getByText('It is in my office')).toHaveCount(1);
 });
+
+test('the label of the find button is shown in full, and its shortcut only if there is space', async ({
+  open,
+  person,
+}) => {
+  const { page } = await open({ as: await person('ann'), viewport: { width: 1600, height: 800 } });
+  const button = page.getByRole('button', { name: 'Find people or rooms' });
+  const hiddenWidth = (): Promise<number> =>
+    button.locator('span').evaluate((label) => label.scrollWidth - label.clientWidth);
+  await expect(button.locator('kbd')).toBeVisible();
+  // The sidebar has its minimum width in windows of up to about 1150 px, and grows in wider windows.
+  for (const width of [1600, 1280, 1240, 1200, 1000]) {
+    await page.setViewportSize({ width, height: 800 });
+    await expect.poll(hiddenWidth, { message: `in a window of ${String(width)} px` }).toBe(0);
+  }
+  await page.setViewportSize({ width: 320, height: 800 });
+  await page.getByRole('link', { name: 'Conversations' }).click();
+  await expect.poll(hiddenWidth, { message: 'on a phone' }).toBe(0);
+});
