@@ -60,17 +60,15 @@ Finding to_finding(const v1::Finding& finding) {
 // Returns the local node's findings on these subjects: background tasks (such as ordering certificates and
 // making backups), the delivery of pushes and webhook calls, the file store, and copies of old data that any
 // node keeps. A node of an older release has no such findings.
-std::vector<Finding> fetch_task_findings(const CliContext& context, client::AdminClient& node) {
+base::Result<std::vector<Finding>> fetch_task_findings(const CliContext& context, client::AdminClient& node) {
   const auto response =
       node.read<v1::GetHealthResponse>(v1::GetHealthRequest(), {.timeout = context.timeout(), .stop = {}});
   std::vector<Finding> findings;
   if (!response) {
-    if (response.error().code != base::Code::unimplemented) {
-      print_warning("TASKS_NOT_CHECKED",
-                    "backups and the public certificate were not checked: " + response.error().message,
-                    context.json());
+    if (response.error().code == base::Code::unimplemented) {
+      return findings;
     }
-    return findings;
+    return std::unexpected(response.error());
   }
   for (const v1::Finding& finding : response->findings()) {
     if (health::is_task_subject(finding.subject()) || finding.subject() == health::kCopiesSubject) {
@@ -118,7 +116,7 @@ base::Result<v1::GetStatusResponse> read_status_with_addresses(client::AdminClie
 struct Examination {
   v1::GetStatusResponse status;          // The local node's status.
   std::vector<NodeObservation> nodes{};  // Empty if the local node is not a member of a cluster.
-  std::vector<Finding> task_findings{};
+  base::Result<std::vector<Finding>> task_findings{};
 };
 
 base::Result<Examination> examine_cluster(const CliContext& context, client::AdminClient& admin) {
@@ -131,7 +129,7 @@ base::Result<Examination> examine_cluster(const CliContext& context, client::Adm
   }
   const auto deadline = std::chrono::steady_clock::now() + context.timeout() / 2;
   auto nodes = std::async(std::launch::async, examine_nodes, std::cref(*status), deadline);
-  std::vector<Finding> task_findings = fetch_task_findings(context, admin);
+  auto task_findings = fetch_task_findings(context, admin);
   return Examination{*status, nodes.get(), std::move(task_findings)};
 }
 
@@ -176,7 +174,14 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
   if (!examination) {
     return context.fail(examination.error());
   }
-  const auto& [status, nodes, task_findings] = *examination;
+  const auto& [status, nodes, fetched_task_findings] = *examination;
+  if (!fetched_task_findings) {
+    print_warning(
+        "TASKS_NOT_CHECKED",
+        "backups and the public certificate were not checked: " + fetched_task_findings.error().message,
+        context.json());
+  }
+  const std::vector<Finding> task_findings = fetched_task_findings.value_or(std::vector<Finding>());
   if (status.cluster_id().empty()) {
     print_finding(health::diagnose_non_member(status.trouble()), context.json());
     return ExitCode::refused;
