@@ -28,7 +28,7 @@ struct PlannedBlob {
 };
 
 // Divides the space of all possible ids into consecutive ranges of equal size. `ids` is the number of ids to
-// be processed. The ranges are halved until the average number of those ids per range is at most `max_ids`.
+// be processed. The ranges are split until the average number of those ids per range is at most `max_ids`.
 std::vector<IdRange> ranges_that_fit(std::uint64_t ids, std::size_t max_ids) {
   std::vector<IdRange> ranges{IdRange()};
   while (ids > max_ids * ranges.size() && ranges.front().can_split()) {

@@ -1,4 +1,4 @@
-// The retention policy decides which backups to keep.
+// The retention policy decides which backups to keep. The code that deletes the others is in pruner.h.
 #pragma once
 
 #include <cstdint>

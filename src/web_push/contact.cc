@@ -18,6 +18,8 @@ constexpr std::string_view kHttpsPrefix = "https://";
 constexpr std::array<std::string_view, 3> kNonPublicSuffixes = {".localhost", ".local", ".invalid"};
 
 // Whether `host` has the form of a public domain name. Makes no DNS lookup. Returns false for an IP address.
+// Private suffixes that are not in kNonPublicSuffixes, such as ".lan", are accepted. If they were rejected, a
+// node whose `push-contact` already uses such a suffix would no longer start.
 bool is_public_domain(std::string_view host) {
   const std::string name = base::to_lower_ascii(host);
   const std::size_t last_dot = name.rfind('.');

@@ -53,8 +53,8 @@ std::expected<S3Location, std::string> parse_s3_location(std::string_view text) 
   const auto parts = split_at("/", text.substr(kScheme.size()));
   if (parts.empty() || !base::has_only_alphanumerics_and(".-_", parts.front())) {
     return std::unexpected(
-        "s3:// must be followed by the bucket's name, which has only letters, digits, dots and hyphens; the "
-        "server's address belongs in s3-endpoint, and the keys in s3-credentials-file");
+        "s3:// must be followed by the bucket's name, which has only letters, digits, dots, hyphens and "
+        "underscores; the server's address belongs in s3-endpoint, and the keys in s3-credentials-file");
   }
   if (std::ranges::any_of(parts, [](std::string_view part) { return part == "." || part == ".."; })) {
     return std::unexpected(R"(the address must not contain the folders "." or "..")");

@@ -63,6 +63,7 @@ void StatusBoard::log_alarm_and_leader(const NodeStatus& next) {
     if (next.leader.is_none() && !status_.leader.is_none()) {
       spdlog::info("{}: no leader, term {}", log_prefix_, next.term);
     } else if (!next.leader.is_none()) {
+      // Scripts such as scripts/run_cluster.sh wait for this line, so its wording must stay the same.
       spdlog::info("{}: node {} leads, term {}", log_prefix_, next.leader.value(), next.term);
     }
   }

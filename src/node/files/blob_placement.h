@@ -9,8 +9,10 @@
 // - Any other chunk stays on the list, so the scrubber does not delete its blob. The chunk's flag
 //   ReferencedBlob::is_stored is set to false, so the scrubber does not fetch the blob either.
 //
-// A blob that is uploaded again after the list was read is safe, because the scrubber never deletes a blob
-// that was written since then (rule 21). Used on the blob thread, except where a method says otherwise.
+// A client may upload the same chunk again after the list was read. The scrubber does not delete that new
+// copy, because it never deletes a blob that was written to this node's disk since then (rule 21).
+//
+// Used on the blob thread, except where a method says otherwise.
 #pragma once
 
 #include <atomic>
