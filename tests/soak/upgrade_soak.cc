@@ -2,6 +2,7 @@
 // with a downgrade in between. The other upgrades a node that has fallen far behind. The environment variable
 // PARLEY_RELEASED is the path of the old parleyd. `./dev soak upgrade` sets it, and docs/releases.md explains
 // how to choose the release.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <csignal>
@@ -10,6 +11,7 @@
 #include <string>
 
 #include "base/ensure.h"
+#include "tests/cli/cli_runner.h"
 #include "tests/process/api_cases/test_user.h"
 #include "tests/process/support/cluster.h"
 #include "tests/process/support/membership_helpers.h"
@@ -59,6 +61,14 @@ class Upgrade : public ::testing::Test {
     }
     return created.error().reason.empty() ? "the method is unknown" : created.error().reason;
   }
+  // Runs this build's `doctor` at `node`, in a cluster whose nodes run both releases.
+  void expect_doctor_reaches_all_nodes(int node) {
+    const CliResult doctor =
+        CliRunner("").run({"cluster", "doctor", "--data", cluster_.data_folder(node).string()});
+    EXPECT_THAT(doctor.out, ::testing::ContainsRegex("ok +ports +all are reachable")) << "at node " << node;
+    EXPECT_THAT(doctor.out, ::testing::ContainsRegex("warning +versions")) << "at node " << node;
+    EXPECT_EQ(doctor.err, "") << "at node " << node;
+  }
   void expect_nothing_lost(const std::string& name) {
     const CheckResult result = finish_and_check(cluster_, workload_, cluster_.ids(), name);
     print_progress("{} acknowledged; lost {}, duplicated {}, reordered {}, diverged {}",
@@ -83,6 +93,8 @@ TEST_F(Upgrade, RollingUpgradeWithDowngradeLosesNothing) {
   restart_with_version(1, true);
   restart_with_version(2, true);
   EXPECT_EQ(create_file_error(), had_files ? "" : "UPGRADE_UNFINISHED");
+  expect_doctor_reaches_all_nodes(1);
+  expect_doctor_reaches_all_nodes(3);
   restart_with_version(1, false);
   restart_with_version(1, true);
   restart_with_version(3, true);
