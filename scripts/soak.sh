@@ -234,8 +234,9 @@ build_replay_program() (
     --no-warn-unused-cli >/dev/null
   ninja -C build/release -j "$CPU_COUNT" replay_log
 )
-# Replays the logs that state_hashes.txt and hash_sums.txt list with each earlier release, and compares the results.
-# Skips the formats that a release does not know. Only the lines of hash_sums.txt have a row budget.
+# Replays the logs that state_hashes.txt and hash_sums.txt list with each earlier release, and compares each result
+# with the value in the file. Skips the formats that a release does not know. A line of hash_sums.txt has a fourth
+# field, the row budget, which makes replay_log print a sum of hashes.
 soak_replay() {
   local release commit newest_format log format expected budget actual folder passed=0 failed=0
   require_packages old_releases

@@ -1,8 +1,8 @@
 // Usage: replay_log LOG MAX_FORMAT STATE_FILE [ROW_BUDGET]
 //
 // Replays a recorded log into a new state file, as replay_test.cc does, and prints the state hash. If
-// ROW_BUDGET is given, the program uses it as the number of rows that one command may touch, and prints the
-// sum of the state hashes after all entries instead.
+// ROW_BUDGET is given, the program uses it as FormatLimits::max_rows_per_command. It then takes the state
+// hash after each entry, and prints the sum of those hashes (modulo 2^64) instead.
 //
 // `./dev soak replay` compiles this file against the state machines of earlier releases. The file may
 // therefore use only the headers and functions that every release from 0.1.3 on has. In particular, it cannot

@@ -6,7 +6,8 @@
 // that the earlier releases compute the same hashes.
 //
 // The logs are too short to reach most of the default FormatLimits, so these tests do not notice every change
-// to those limits. One test therefore lowers the row budget, to check where each bounded step stops.
+// to those limits. One test lowers `max_rows_per_command` (the row budget), to check that each Sweep stops at
+// the same row as in earlier releases.
 //
 // If a hash differs, nodes of different releases would diverge. Do not update the hash, unless you have
 // raised kStateHashVersion. Instead, restrict the changed rule to a new state format, as CONTRIBUTING.md
@@ -18,6 +19,7 @@
 #include <fstream>
 #include <numeric>
 #include <set>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -80,19 +82,23 @@ TEST(Replay, RecordedLogsProduceTheSameStateHashes) {
   }
 }
 
-// A Sweep stops when it has used up its budget of rows, and a later Sweep continues the work. A release that
-// counted those rows differently would reach the same state in the end, but its states in between would
-// differ from those of the other nodes. This test therefore adds up the state hashes after all entries. Each
-// line of hash_sums.txt names a log, a state format, the expected sum, and the row budget for the replay.
+// A Sweep stops when it has used up its row budget, and a later Sweep continues the work. A release that
+// counted those rows differently might reach the same final state, but its intermediate states would differ
+// from those of the other nodes. This test therefore takes the state hash after each entry, and compares the
+// sum of those hashes. Each line of hash_sums.txt names a log, a state format, the expected sum, and the row
+// budget for the replay.
 TEST(Replay, BoundedStepsStopAtTheSameRows) {
   std::ifstream file(replay_folder() / "hash_sums.txt");
-  ExpectedHash expected;
-  for (std::size_t budget = 0; file >> expected.log_name >> expected.max_format >> expected.hash >> budget;) {
+  ASSERT_NE(file.peek(), std::ifstream::traits_type::eof()) << "hash_sums.txt is missing or empty";
+  for (std::string line; std::getline(file, line);) {
+    SCOPED_TRACE("hash_sums.txt: " + line);
+    std::istringstream fields(line);
+    ExpectedHash expected;
+    std::size_t budget = 0;
+    ASSERT_TRUE(fields >> expected.log_name >> expected.max_format >> expected.hash >> budget);
     const std::vector<std::uint64_t> hashes = replay_and_hash(expected, {.max_rows_per_command = budget});
-    EXPECT_EQ(std::accumulate(hashes.begin(), hashes.end(), std::uint64_t{0}), expected.hash)
-        << expected.log_name << " in format " << expected.max_format << " with a budget of " << budget;
+    EXPECT_EQ(std::accumulate(hashes.begin(), hashes.end(), std::uint64_t{0}), expected.hash);
   }
-  EXPECT_TRUE(file.eof()) << "cannot read all lines of hash_sums.txt";
 }
 
 TEST(Replay, EveryRecordedLogHasAnExpectedHash) {
