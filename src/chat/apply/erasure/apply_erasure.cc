@@ -5,6 +5,7 @@
 
 #include "chat/apply/command_executor.h"
 #include "chat/apply/erasure/erasure_tasks.h"
+#include "chat/apply/erasure/message_expiry.h"
 #include "chat/apply/row_budget.h"
 
 namespace parley::chat {
@@ -139,7 +140,7 @@ CommandResult CommandExecutor::apply(const SetRetention& command) {
   // clock starts at the earlier of the leader's time and the client's time (from the request id). With the
   // leader's time alone, messages would expire too early if the leader's clock were far ahead.
   store_.retention.schedule_pass(now_ms(), std::min(wall_unix_ms(), command.request.id.unix_ms()));
-  store_.erasures.erase_cursor({});
+  store_.erasures.erase_cursor(kRetentionCursorKey);
   complete_and_append(
       {.action = command.days ? AuditAction::set_retention : AuditAction::removed_room_retention,
        .actor = actor,

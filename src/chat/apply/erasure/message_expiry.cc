@@ -9,8 +9,8 @@
 namespace parley::chat {
 namespace {
 
-// Returns the next conversation that the pass must examine, or none. If the chat as a whole keeps messages
-// forever, only the rooms with a limited period of their own can have expired messages.
+// Returns the next conversation that the pass must examine, or none. If the chat-wide setting is to keep
+// messages forever, only rooms with their own retention period can have expired messages.
 ConversationId next_conversation(Store& store, ConversationId after) {
   if (store.retention.days_for({}) == 0) {
     return store.retention.next_limited_room(after);
@@ -29,10 +29,7 @@ void CommandExecutor::begin_retention_pass_if_due() {
 
 RetentionPassStep advance_retention_pass(Store& store, const FormatLimits& limits, Position position,
                                          std::size_t& budget) {
-  // The table of cursors is keyed by account id, because each erasure of an account has a cursor. The
-  // retention pass belongs to no account, so it uses the id zero (none).
-  constexpr AccountId kCursorKey;
-  ErasureCursor cursor = store.erasures.cursor(kCursorKey);
+  ErasureCursor cursor = store.erasures.cursor(kRetentionCursorKey);
   RetentionPassStep step;
   for (; budget > 0 && !step.event; budget = spend(budget, 1)) {
     if (const auto bounds =
@@ -46,12 +43,12 @@ RetentionPassStep advance_retention_pass(Store& store, const FormatLimits& limit
     }
     cursor = {next_conversation(store, cursor.conversation)};
     if (cursor.conversation.is_none()) {
-      store.erasures.erase_cursor(kCursorKey);
+      store.erasures.erase_cursor(kRetentionCursorKey);
       step.is_finished = true;
       return step;
     }
   }
-  store.erasures.put_cursor(kCursorKey, cursor);
+  store.erasures.put_cursor(kRetentionCursorKey, cursor);
   return step;
 }
 
