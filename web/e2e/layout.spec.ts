@@ -186,6 +186,7 @@ test('the label of the find button is shown in full, and its shortcut only if th
     await page.setViewportSize({ width, height: 800 });
     await expect.poll(hiddenWidth, { message: `in a window of ${String(width)} px` }).toBe(0);
   }
+  await expect(button.locator('kbd')).toBeHidden();
   await page.setViewportSize({ width: 320, height: 800 });
   await page.getByRole('link', { name: 'Conversations' }).click();
   await expect.poll(hiddenWidth, { message: 'on a phone' }).toBe(0);
