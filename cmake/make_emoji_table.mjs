@@ -9,16 +9,13 @@ const requirePackage = createRequire(new URL('../web/package.json', import.meta.
 const emojis = requirePackage('emojibase-data/en/data.json');
 const slackNames = requirePackage('emojibase-data/en/shortcodes/iamcal.json');
 
-// Emojibase appends the variation selector U+FE0F to some characters that are shown as emoji even without it. This
-// function removes it from those, so that the result equals what a keyboard produces.
-const asKeyboardsType = (emoji) => emoji.replace(/^(\p{Emoji_Presentation})\ufe0f$/u, '$1');
 // Emojibase numbers the skin tones from 1 and Slack from 2. An emoji of two people can have two tones.
 const toneSuffix = (tone) => `::skin-tone-${[tone].flat().map((each) => each + 1).join('-')}`;
 
 const table = new Map();
 for (const { hexcode, emoji, skins = [] } of emojis) {
   for (const name of [slackNames[hexcode] ?? []].flat()) {
-    table.set(name, asKeyboardsType(emoji));
+    table.set(name, emoji);
     for (const skin of skins) table.set(name + toneSuffix(skin.tone), skin.emoji);
   }
 }

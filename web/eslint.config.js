@@ -1,4 +1,5 @@
 import js from '@eslint/js';
+import { defineConfig } from 'eslint/config';
 import ts from 'typescript-eslint';
 
 import imports from './tools/import_rules.mjs';
@@ -56,10 +57,10 @@ const layer = (files, forbidden) => ({
 const globals = (names) =>
   names.map((name) => ({ name, message: 'Only src/api and src/model may use the network and storage.' }));
 
-export default ts.config(
+export default defineConfig(
   { ignores: ['src/gen', 'node_modules'] },
   js.configs.recommended,
-  ...ts.configs.strictTypeChecked,
+  ts.configs.strictTypeChecked,
   {
     languageOptions: {
       parserOptions: {

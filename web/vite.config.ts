@@ -5,6 +5,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 
 import { defineConfig, type Plugin } from 'vite';
 
+import { kBuildTargets } from './build_targets.ts';
+
 // Writes the names of the built files into the service worker. The worker therefore caches exactly the files
 // of its own build. The name of each asset contains a content hash, so a changed asset also changes the
 // worker's script, and browsers then install the new worker. The names include those of the parts that load
@@ -45,13 +47,18 @@ function leaveOutProtobufJson(): Plugin {
   };
 }
 
-// Removes two code paths that the libraries choose at run time and the web app never takes: Connect's support
-// for GET requests, and protobuf's fallback for engines without BigInt. The app cannot run without BigInt
-// anyway.
+// Removes three code paths that the libraries choose at run time and the web app never takes: Connect's
+// support for GET requests, Connect's support for request streams over WebSocket, and protobuf's fallback for
+// engines without BigInt. The app cannot run without BigInt anyway.
 function leaveOutUnusedFallbacks(): Plugin {
   const conditions = [
     ['/@bufbuild/protobuf/dist/esm/proto-int64.js', 'if (ok) {', 'if (true) {'],
-    ['/@connectrpc/connect-web/dist/esm/connect-transport.js', 'if (useGet) {', 'if (false) {'],
+    ['/@connectrpc/connect-web/dist/esm/connect-fetch.js', 'if (useGet) {', 'if (false) {'],
+    [
+      '/@connectrpc/connect-web/dist/esm/connect-transport.js',
+      'if (method.methodKind === "server_streaming") {',
+      'if (true) {',
+    ],
   ] as const;
   return {
     name: 'leave-out-unused-fallbacks',
@@ -65,8 +72,8 @@ function leaveOutUnusedFallbacks(): Plugin {
   };
 }
 
-// Removes the unused enums of protobuf's own types. TypeScript compiles an enum to a function call, which Rollup must
-// keep because it might have side effects. This plugin marks those calls as pure, so that Rollup can drop them.
+// Removes the unused enums of protobuf's own types. TypeScript compiles an enum to a function call, which the bundler
+// must keep because it might have side effects. This plugin marks those calls as pure, so that they can be dropped.
 function dropUnusedProtobufEnums(): Plugin {
   const compiledEnum = /^export var (\w+);\n\(function \(\1\) \{\n([^]*?)^\}\)\(\1 \|\| \(\1 = \{\}\)\);$/gmu;
   return {
@@ -157,12 +164,11 @@ export default defineConfig({
     collectLicenses(),
   ],
   json: { stringify: true }, // Browsers parse JSON faster than the same data as code.
-  esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   server: { proxy: { '^/(parley\\.v1\\.|files/|hooks/)': { target: node, changeOrigin: true } } },
   build: {
     outDir: '../build/web/dist',
     emptyOutDir: true,
-    target: 'es2022',
+    ...kBuildTargets,
     minify: 'terser',
     // These options make the bundle smaller. By default, Vite compresses the code only once, and emits syntax
     // for older browsers than `target` requires.
@@ -173,7 +179,7 @@ export default defineConfig({
     cssCodeSplit: false,
     modulePreload: false,
     reportCompressedSize: false,
-    rollupOptions: {
+    rolldownOptions: {
       input: { page: 'index.html', sw: 'src/sw.ts' },
       output: {
         entryFileNames: (chunk) => (chunk.name === 'sw' ? 'sw.js' : 'assets/[name]-[hash].js'),

@@ -5,11 +5,9 @@ export default defineConfig({
   test: {
     root: new URL('..', import.meta.url).pathname,
     include: ['e2e-node/**/*.test.ts'],
-    setupFiles: ['test/node_18.ts'],
     environment: 'node',
     testTimeout: 240_000,
     hookTimeout: 120_000,
     maxWorkers: 2, // Each worker has its own cluster.
-    minWorkers: 1,
   },
 });

@@ -2,12 +2,13 @@
 // inlined, because the page's content security policy forbids that.
 import { defineConfig } from 'vite';
 
+import { kBuildTargets } from '../build_targets.ts';
+
 export default defineConfig({
-  esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   build: {
     outDir: '../../build/web/lab',
     emptyOutDir: true,
-    target: 'es2022',
+    ...kBuildTargets,
     assetsInlineLimit: 0,
     modulePreload: false,
     reportCompressedSize: false,

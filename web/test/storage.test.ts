@@ -1,5 +1,4 @@
 // Tests of sending while IndexedDB is closed, cleared, unavailable or full.
-import { File as NodeFile } from 'node:buffer';
 
 import { forceCloseDatabase } from 'fake-indexeddb';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -183,7 +182,7 @@ test('an upload continues after the database was unavailable', async () => {
     if (name === 'createFile' && cluster.files.held.size === 0) breakDatabase();
     return undefined;
   };
-  timeline.tray.add([new NodeFile(['x'], 'notes.txt') as unknown as File]);
+  timeline.tray.add([new File(['x'], 'notes.txt')]);
   timeline.send('');
   await until(() => timeline.storageProblem.value !== null, 'the warning', 20_000);
   opens = 'normally';
@@ -196,7 +195,7 @@ test('a follower tab sends a file that the database refuses', async () => {
   vi.spyOn(IDBObjectStore.prototype, 'put').mockImplementation(() => {
     throw new DOMException('Error preparing Blob/File data', 'UnknownError');
   });
-  following.tray.add([new NodeFile(['hello'], 'notes.txt') as unknown as File]);
+  following.tray.add([new File(['hello'], 'notes.txt')]);
   following.send('');
   await expectReceived(['notes.txt']);
   expect(cluster.files.bytes(1n).toString()).toBe('hello');

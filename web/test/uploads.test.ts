@@ -1,6 +1,5 @@
 // Tests that files in the outbox arrive complete and once, despite reloads, refusals and expiry, and leave no
 // stored data behind.
-import { File as NodeFile } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -13,8 +12,8 @@ import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
 const kContent = randomBytes(11 * kChunk_bytes + 7);
-const fileOf = (name: string, content: Buffer | string = kContent, type = ''): File =>
-  new NodeFile([content], name, { type }) as unknown as File;
+const fileOf = (name: string, content: BlobPart = kContent, type = ''): File =>
+  new File([content], name, { type });
 
 let cluster: FakeCluster;
 let browser: FakeBrowser;

@@ -5,11 +5,10 @@
 // show the login screen and the start screen without any further files.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 
 const budget_bytes = 130_000;
-const dist = process.argv[2] ?? fileURLToPath(new URL('../../build/web/dist/', import.meta.url));
+const dist = process.argv[2] ?? join(import.meta.dirname, '../../build/web/dist');
 const read = (name) => readFileSync(join(dist, name));
 const files = readdirSync(dist, { recursive: true })
   .filter((name) => statSync(join(dist, name)).isFile())

@@ -9,7 +9,6 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 const onDemandServices = [
   'AdminService',
@@ -21,7 +20,7 @@ const onDemandServices = [
   'LoginService',
 ];
 
-const here = (path) => fileURLToPath(new URL(`../${path}`, import.meta.url));
+const here = (path) => join(import.meta.dirname, '..', path);
 const time = (path) => statSync(here(path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
 const source = '../proto/parley/v1/api.proto';
 const inputs = [source, 'package-lock.json', 'tools/gen.mjs'];

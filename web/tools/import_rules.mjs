@@ -2,11 +2,10 @@
 // a programmer must understand the imported types in order to understand the file that imports them.
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 import ts from 'typescript';
 
-const sourceRoot = fileURLToPath(new URL('../src', import.meta.url));
+const sourceRoot = resolve(import.meta.dirname, '../src');
 const nameOf = (path) => relative(sourceRoot, path) || '.';
 
 // Returns the source file that an import refers to, or undefined for a package or a style sheet.

@@ -12,7 +12,6 @@ const entry = fileURLToPath(new URL('../test/ui/markdown_benchmark.tsx', import.
 const [{ output }] = await build({
   configFile: false,
   logLevel: 'warn',
-  esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   build: { write: false, minify: false, target: 'es2022', lib: { entry, name: 'page', formats: ['iife'] } },
 });
 

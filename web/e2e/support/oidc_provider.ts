@@ -1,7 +1,5 @@
 // Runs a real OpenID Connect provider, npm's oidc-provider, with HTTPS on loopback. A test chooses who logs in there,
 // and can make the provider issue faulty ID tokens.
-//
-// The package must stay at version 8, because version 9 does not run on Node 18, which Debian 12 ships.
 import {
   createHmac,
   createPublicKey,

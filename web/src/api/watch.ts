@@ -120,9 +120,8 @@ export class Watch {
   }
 
   // Reads one stream until it ends, or until kAbortTimeout_ms after it was aborted. The timeout is needed
-  // because some transports ignore the abort signal once the response has started. For example, fetch in
-  // Node.js 20 ignores it after a garbage collection. Without the timeout, a cluster node that hangs would
-  // then block the watch forever.
+  // because some transports ignore the abort signal once the response has started. Without the timeout, a
+  // cluster node that hangs would then block the watch forever.
   async #runStream(node: string): Promise<AttemptError | 'resync'> {
     const stream = new AbortController();
     this.stream = stream;

@@ -1,6 +1,6 @@
 // The open conversation: its header, message list and composer, and the open thread beside them.
 import { useComputed, useSignalEffect } from '@preact/signals';
-import { useEffect, useMemo } from 'preact/hooks';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { isRoom } from '../model/common/names';
 import type { Room } from '../model/contract/team';
 import { Composer } from './composer/composer';
@@ -23,8 +23,9 @@ const ThreadPanel = lazyComponent(async () => (await import('./threads/thread_pa
 function ConversationDialog({ timeline, room }: MessageListProps) {
   const conversationId = timeline.conversationId.value;
   const { dialog } = useView();
-  // Close this conversation's dialogs on leaving it, or they would reopen over the next conversation.
-  useEffect(
+  // Close this conversation's dialogs on leaving it, or they would reopen over the next conversation. This
+  // is a layout effect, because Preact cleans up other effects only after the next conversation is painted.
+  useLayoutEffect(
     () => () => {
       if (['pins', 'files', 'room', 'add_people'].includes(dialog.peek() ?? '')) dialog.value = null;
     },
@@ -65,7 +66,7 @@ function Conversation({ opened, room }: { readonly opened: OpenConversation; rea
   const props = { timeline, room, actions, rules };
   const threadId = view.thread.value;
   const hasMessages = timeline.conversationId.value !== undefined;
-  useEffect(() => () => timeline.close(), [timeline]);
+  useLayoutEffect(() => () => timeline.close(), [timeline]);
   useSignalEffect(() => {
     const id = timeline.conversationId.value;
     if (id !== undefined) view.setConversationId(id, timeline.peer.value);

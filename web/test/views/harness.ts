@@ -6,12 +6,12 @@ import { mkdtempSync, readFileSync, rmSync, existsSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { extname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { build } from 'vite';
+import { kBuildTargets } from '../../build_targets';
 import { kChromiumFlags } from '../chromium_flags';
 
-const web = fileURLToPath(new URL('../../', import.meta.url));
+const web = join(import.meta.dirname, '../..');
 const kPolicy =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; " +
   "manifest-src 'self'; worker-src 'self'; connect-src 'self'; base-uri 'none'; " +
@@ -55,14 +55,13 @@ export async function createHarness(): Promise<Harness> {
     root: web,
     configFile: false,
     logLevel: 'error',
-    esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
     build: {
       outDir: folder,
       emptyOutDir: true,
-      target: 'es2022',
+      ...kBuildTargets,
       cssCodeSplit: false,
       modulePreload: false,
-      rollupOptions: { input },
+      rolldownOptions: { input },
     },
   });
   const server = await serve(folder);

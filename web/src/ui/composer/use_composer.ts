@@ -79,7 +79,7 @@ function useTextarea(text: string, target: unknown, inThread: boolean) {
 // waiting message at once. The composer calls it when the user presses another key, so that the new text
 // cannot become part of the waiting message.
 function useWaitForEmojis() {
-  const waiting = useRef<() => void>();
+  const waiting = useRef<() => void>(undefined);
   const flush = (): void => {
     const send = waiting.current;
     waiting.current = undefined;
@@ -115,7 +115,7 @@ export function useComposer({ timeline, room, inThread = false }: ComposerProps)
     input,
   );
   const saving = useAction();
-  const savedId = useRef<bigint>(); // The id of the edited message that `saving.problem` refers to.
+  const savedId = useRef<bigint>(undefined); // The id of the edited message that `saving.problem` refers to.
   const [lastSent, setLastSent] = useState('');
   const { sendSoon, flush } = useWaitForEmojis();
   const isTooLong = bodySize(text).kind === 'over';

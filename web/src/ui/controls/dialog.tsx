@@ -76,7 +76,7 @@ export function Dialog({
   // also went down on the backdrop. Otherwise, dragging a text selection onto the backdrop would close the
   // dialog.
   const pressed = useRef<EventTarget | null>(null);
-  const insteadOfClosing = useRef<() => void>();
+  const insteadOfClosing = useRef<() => void>(undefined);
   const requestClose = (): void => (insteadOfClosing.current ?? close)();
   useLayoutEffect(() => {
     const [before, ...ancestors] = focusedAndAncestors();

@@ -66,7 +66,7 @@ export function Field({
           ref={input}
           id={id}
           name={name}
-          type={isShown ? 'text' : type}
+          {...(type === 'password' && !isShown ? { type } : { type: 'text' })}
           value={value}
           placeholder={placeholder}
           maxLength={maxLength}

@@ -15,6 +15,7 @@ export interface Emoji {
 
 // One emoji of each recent Unicode version, newest first. newestDrawableVersion() tests the font with them.
 const kSamples = [
+  [18, '\u{1faeb}'],
   [17, '\u{1faea}'],
   [16, '\u{1fae9}'],
   [15.1, '\u{1f642}\u200d\u2194\ufe0f'],
@@ -35,10 +36,6 @@ function newestDrawableVersion(): number {
   return kSamples.find(([, sample]) => widthOf(sample) === widthOf('😀'))?.[0] ?? kOldestVersion;
 }
 
-// Removes the variation selector U+FE0F from a character that is drawn as an emoji even without the selector.
-// Emojibase adds the selector to such characters, but keyboards do not.
-const asKeyboardsType = (emoji: string): string => emoji.replace(/^(\p{Emoji_Presentation})\ufe0f$/u, '$1');
-
 const wordsOf = (text: string): string[] => text.toLowerCase().match(/[+-]\d|[\p{L}\p{N}]+/gu) ?? [];
 
 const newestVersion = newestDrawableVersion();
@@ -52,7 +49,7 @@ export const emojis: readonly Emoji[] = data
     const codes = [slackCodes[hexcode] ?? [], githubCodes[hexcode] ?? []].flat();
     const shortcodes = codes.length > 0 ? [...new Set(codes)] : [wordsOf(label).join('_')];
     return {
-      text: asKeyboardsType(emoji),
+      text: emoji,
       label,
       group,
       shortcodes,

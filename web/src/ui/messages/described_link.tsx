@@ -45,11 +45,11 @@ export function DescribedLink({ link, messageId }: { readonly link: Link; readon
   const { messages } = useTeam();
   const element = useRef<HTMLAnchorElement>(null);
   // A link that is scrolled far away keeps its description, so that the message's height does not change.
-  const shown = useRef<ListedMessage>();
+  const shown = useRef<ListedMessage>(undefined);
   if (useIsNear(element)) shown.current = messages.linked(messageId);
   const linked = shown.current;
   return (
-    <a ref={element} class={linked && 'described-link'} href={placeInThisChat(link.href)}>
+    <a ref={element} class={linked && 'described-link'} href={placeInThisChat(link.href) ?? link.href}>
       {linked ? <Description of={linked} /> : textOf(link.children)}
     </a>
   );

@@ -30,7 +30,7 @@ function Messages({ room }: { readonly room: Room }) {
     () => app.open(peerOfRoom(room), { isPreview: true, ...(at !== null && { at }) }),
     [app, room.id, at],
   );
-  useEffect(() => () => timeline.close(), [timeline]);
+  useLayoutEffect(() => () => timeline.close(), [timeline]);
   // `room` is a new object whenever RoomPreview has loaded the room again.
   useLayoutEffect(() => {
     if (timeline.loading.peek() !== 'first') void timeline.refresh();

@@ -37,7 +37,7 @@ function EdgeButton({ edge, rows }: { readonly edge: keyof Hidden; readonly rows
 }
 
 interface Props {
-  readonly list: RefObject<HTMLElement>;
+  readonly list: RefObject<HTMLElement | null>;
   readonly layout: string; // Changes whenever an unread row appears, disappears or moves.
 }
 

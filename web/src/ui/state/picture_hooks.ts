@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import type { PictureSource } from '../../model/contract/files';
 import { useTeam } from './team_context';
 
-export function useIsNear(element: RefObject<Element>, isWatched = true): boolean {
+export function useIsNear(element: RefObject<Element | null>, isWatched = true): boolean {
   const [isNear, setNear] = useState(false);
   useEffect(() => {
     if (!isWatched || !element.current) return undefined;

@@ -1,13 +1,13 @@
 // Restricts markdown-it's block rules, so that text which was not meant as Markdown stays as it was typed.
 // docs/markdown.md lists the differences from CommonMark.
-import type MarkdownIt from 'markdown-it';
-import type { RuleBlock } from 'markdown-it/lib/parser_block.mjs';
-import blockquote from 'markdown-it/lib/rules_block/blockquote.mjs';
-import heading from 'markdown-it/lib/rules_block/heading.mjs';
-import hr from 'markdown-it/lib/rules_block/hr.mjs';
-import list from 'markdown-it/lib/rules_block/list.mjs';
-import type StateBlock from 'markdown-it/lib/rules_block/state_block.mjs';
-import table from 'markdown-it/lib/rules_block/table.mjs';
+import type { MarkdownIt, StateBlock } from 'markdown-it';
+import { builtinBlockRule, type BlockRule } from './builtin_rules';
+
+const blockquote = builtinBlockRule('blockquote');
+const heading = builtinBlockRule('heading');
+const hr = builtinBlockRule('hr');
+const list = builtinBlockRule('list');
+const table = builtinBlockRule('table');
 
 // The nesting level from which no further quote or list may start. A quote adds one level, and a list two. The
 // limit exists because markdown-it drops the content of blocks that are nested deeper than its `maxNesting`.
@@ -28,7 +28,7 @@ const mayOpenContainer = (state: StateBlock, line: number): boolean =>
   state.level < kDeepestContainer && (state.blkIndent > 0 || indentOf(state, line) === 0);
 
 // Replaces the paragraph rule. Every line keeps its indentation, and no markup continues on the next line.
-const textLine: RuleBlock = (state, line) => {
+const textLine: BlockRule = (state, line) => {
   const token = state.push('inline', '', 0);
   token.content = state.getLines(line, line + 1, state.blkIndent, false);
   token.map = [line, line + 1];
@@ -38,7 +38,7 @@ const textLine: RuleBlock = (state, line) => {
 };
 
 // A quote needs a space after its marker, and ends at the first line without a marker.
-const quote: RuleBlock = (state, start, limit, silent) => {
+const quote: BlockRule = (state, start, limit, silent) => {
   if (!contentOf(state, start).startsWith('> ') || !mayOpenContainer(state, start)) return false;
   let end = start + 1;
   while (end < limit && indentOf(state, end) >= 0 && /^>(?: |$)/u.test(contentOf(state, end))) end += 1;
@@ -55,7 +55,7 @@ function hasNeighboringItem(state: StateBlock, start: number, step: 1 | -1, limi
 
 // A list that is not inside another list needs at least two items, because a single line that looks like an
 // item is more often a date ("3. May"), a signature ("- Ann") or a line of a diff.
-const listOfSeveral: RuleBlock = (state, start, limit, silent) =>
+const listOfSeveral: BlockRule = (state, start, limit, silent) =>
   kItem.test(contentOf(state, start)) &&
   mayOpenContainer(state, start) &&
   (state.blkIndent > 0 ||
@@ -77,7 +77,7 @@ const endsSplitLink = (cell: string): boolean => /^[^[]*\]\(/u.test(cell);
 // - a line without a "|";
 // - a row with more cells than the header, because markdown-it would drop the extra cells;
 // - a row in which a "|" would cut a link in two.
-const completeTable: RuleBlock = (state, start, limit, silent) => {
+const completeTable: BlockRule = (state, start, limit, silent) => {
   if (start + 2 > limit || !table(state, start, limit, true)) return false;
   const columns = cellsOf(contentOf(state, start)).length;
   const isRow = (row: string): boolean =>
@@ -99,7 +99,7 @@ const completeTable: RuleBlock = (state, start, limit, silent) => {
 // - The line is the first one, or follows a blank line.
 // - Its text begins with a capital letter, a letter of a script without case, or a symbol such as an emoji.
 // - The next line does not look like code.
-const title: RuleBlock = (state, start, limit, silent) => {
+const title: BlockRule = (state, start, limit, silent) => {
   const line = contentOf(state, start);
   if (!line.startsWith('#') || indentOf(state, start) > 0 || line.trimEnd().endsWith('#')) return false;
   const isTitle =
@@ -112,7 +112,7 @@ const title: RuleBlock = (state, start, limit, silent) => {
 
 // A horizontal rule needs blank lines around it. Dashes that are directly next to a line of text are usually
 // an underline, or part of pasted output.
-const separator: RuleBlock = (state, start, limit, silent) =>
+const separator: BlockRule = (state, start, limit, silent) =>
   start > 0 &&
   start + 1 < limit &&
   state.isEmpty(start - 1) &&

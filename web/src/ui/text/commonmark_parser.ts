@@ -1,7 +1,6 @@
 // Parses a message with markdown-it, and converts the tokens to a tree. This module is loaded on demand.
-import MarkdownIt from 'markdown-it';
+import MarkdownIt, { type Token } from 'markdown-it';
 import cjkFriendly from 'markdown-it-cjk-friendly';
-import type Token from 'markdown-it/lib/token.mjs';
 import { chatBlocks } from './block_rules';
 import { languageOf } from './code_languages';
 import { findCodeBlocks, splitAtCodeSpans, type CodeBlockRange } from './code_ranges';
@@ -86,7 +85,8 @@ function elementOf(token: Token): MarkdownElement {
   let detail: string | undefined;
   if (tag === 'heading') detail = token.tag.slice(1);
   else if (tag === 'li' && token.info !== '') detail = token.info + token.markup;
-  else if (tag === 'th' || tag === 'td') detail = token.attrGet('style')?.replace('text-align:', '');
+  else if (tag === 'th' || tag === 'td')
+    detail = token.attrGet('style')?.toString().replace('text-align:', '');
   return { kind: 'element', tag, children: [], detail };
 }
 
@@ -137,14 +137,14 @@ function appendInlines(line: MarkdownNode[], tokens: readonly Token[], code: Hid
       const isTooDeep = open.length >= kDeepestInline && token.type !== 'link_open';
       open.push({ token, children: isTooDeep ? siblings : [] });
     } else if (closed?.token.type === 'link_open') {
-      for (const node of namedLinkOf(closed.token.attrGet('href') ?? '', closed.children, code))
+      for (const node of namedLinkOf(String(closed.token.attrGet('href') ?? ''), closed.children, code))
         append(siblings, node);
     } else if (closed) {
       if (closed.children !== siblings) siblings.push({ ...elementOf(token), children: closed.children });
     } else if (token.type === 'code_inline')
       siblings.push(codeSpanOf(code.spans[Number(token.content)] ?? ''));
     else if (token.type === 'mention') siblings.push({ kind: 'mention', text: token.content });
-    else if (token.type === 'link') siblings.push(token.meta as Link);
+    else if (token.type === 'link') siblings.push(token.meta?.['link'] as Link);
     else appendText(siblings, token.content, code);
   }
 }

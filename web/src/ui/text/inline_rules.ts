@@ -1,13 +1,13 @@
 // Adds mentions and URLs to markdown-it's inline rules, and restricts emphasis, so that formulas, paths and
 // identifiers stay as they were typed. docs/markdown.md lists the differences from CommonMark.
-import type MarkdownIt from 'markdown-it';
-import type { RuleInline } from 'markdown-it/lib/parser_inline.mjs';
-import link from 'markdown-it/lib/rules_inline/link.mjs';
-import type StateInline from 'markdown-it/lib/rules_inline/state_inline.mjs';
-import text from 'markdown-it/lib/rules_inline/text.mjs';
+import type { MarkdownIt, StateInline } from 'markdown-it';
+import { builtinInlineRule, type InlineRule } from './builtin_rules';
 import { matchesAt } from './code_ranges';
 import { linksIn, type FoundLink } from './links';
 import { findReferences, type Reference } from './references';
+
+const link = builtinInlineRule('link');
+const text = builtinInlineRule('text');
 
 // Matches a letter or punctuation mark of a writing system in which an emphasized word may have no spaces
 // around it: Chinese, Japanese and Thai have no spaces, and Korean attaches particles to the word.
@@ -66,13 +66,13 @@ function nextReference(state: StateInline): Reference | FoundLink | undefined {
 }
 
 // Emits a mention or a URL as one token, so that the asterisks and underscores in it are not markup.
-const textOrReference: RuleInline = (state, silent) => {
+const textOrReference: InlineRule = (state, silent) => {
   const reference = silent || state.level > 0 ? undefined : nextReference(state);
   if (!reference) return text(state, silent);
   if (reference.start === state.pos) {
     const token = state.push(reference.kind, '', 0);
     token.content = reference.text;
-    token.meta = reference.kind === 'link' ? reference.link : undefined;
+    if (reference.kind === 'link') token.meta = { link: reference.link };
     state.pos += reference.text.length;
     return true;
   }
@@ -85,7 +85,7 @@ const textOrReference: RuleInline = (state, silent) => {
 
 // A backslash is an ordinary character, except where it escapes the emphasis markers around a word, as in
 // \*this\*.
-const escapedEmphasis: RuleInline = (state, silent) => {
+const escapedEmphasis: InlineRule = (state, silent) => {
   if (state.src[state.pos] !== '\\' || !matchesAt(kEscapedEmphasis, state.src, state.pos)) return false;
   const end = kEscapedEmphasis.lastIndex;
   if (!silent) state.pending += state.src.slice(state.pos, end).replaceAll('\\', '');
@@ -94,7 +94,7 @@ const escapedEmphasis: RuleInline = (state, silent) => {
 };
 
 // Only an absolute address makes a link, so that code such as a[0](x) stays as it was typed.
-const namedLink: RuleInline = (state, silent) => {
+const namedLink: InlineRule = (state, silent) => {
   if (state.src[state.pos] !== '[') return false;
   const { md } = state;
   const labelEnd = md.helpers.parseLinkLabel(state, state.pos, true);

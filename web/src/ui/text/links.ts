@@ -1,7 +1,8 @@
 // Detects URLs with linkify-it. Only http, https and mailto URLs become links.
-import LinkifyIt from 'linkify-it';
+import { LinkifyIt, REBuilder } from 'linkify-it';
 import type { Link, MarkdownNode } from './markdown_tree';
 import { findReferences, kUrlStart, type Reference } from './references';
+import { kBodyLimitBytes } from './text_limits';
 
 export interface FoundLink {
   readonly kind: 'link';
@@ -11,12 +12,32 @@ export interface FoundLink {
 }
 
 const kAllowedSchemes = ['http:', 'https:', 'mailto:'];
-// Hosts that browsers accept and linkify-it does not: IPv6 addresses, and names with an underscore.
+// Hosts that browsers accept and linkify-it does not: names with an underscore, and IPv6 addresses that are
+// directly followed by markup such as "~~".
 const kUnusualHost = /(?<=^https?:\/\/)(?:\[[\da-f:.]{2,45}\]|[a-z\d.-]{1,30}_[\w-]{0,30}[a-z\d])/iu;
 const kMostLinksInWord = 20;
 const kSentencePunctuation = '.,;:!?*~';
 
-const detector = new LinkifyIt();
+// Relaxes linkify-it's patterns where they would cut a URL's path short.
+class UrlPatterns extends REBuilder {
+  // Matches the characters that end a path unless another pattern accepts them. By default, these include all
+  // punctuation outside ASCII, which would cut /wiki/L’Aquila in two. findReferences() has already ended the
+  // URL at the punctuation that belongs to the sentence.
+  override get_path_terminator(): RegExp {
+    return new RegExp(`${this.src_ZCc}|${this.get_text_separators().source}|[()[\\]{}.,"'?!;-]`);
+  }
+
+  // Accepts brackets and quotes whose content is longer or more deeply nested than linkify-it allows, as in a
+  // URL that holds a query for a dashboard. linkify-it expects each alternative to end with "|".
+  override get_path_extra(): RegExp {
+    const pair = (open: string, close: string): string =>
+      `${this.escapeRE(open)}(?:(?!${this.src_ZCc}|${this.escapeRE(close)}).)+${this.escapeRE(close)}|`;
+    return new RegExp(pair('(', ')') + pair('[', ']') + pair('{', '}') + pair("'", "'"));
+  }
+}
+
+// `urlAuth` allows a user name and a password before the host.
+const detector = new LinkifyIt({ rebuilder: new UrlPatterns(), urlAuth: true, maxLength: kBodyLimitBytes });
 
 // Returns undefined if the address is invalid or its scheme is not allowed.
 export function linkTo(address: string, isNamed: boolean, children: MarkdownNode[]): Link | undefined {

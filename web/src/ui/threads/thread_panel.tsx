@@ -1,6 +1,6 @@
 // An open thread: its first message, the replies and a composer. It stands beside its conversation, or
 // replaces the conversation if the pane is narrow.
-import { useEffect, useMemo } from 'preact/hooks';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
 import type { ThreadTimeline, Timeline } from '../../model/contract/messages';
 import type { Room } from '../../model/contract/team';
 import { Composer } from '../composer/composer';
@@ -90,7 +90,7 @@ export function ThreadPanel({ threadId, conversation, room, rules: conversationR
       at === null ? {} : { at, isActivity: view.jumpIsActivity.peek() },
     );
   }, [view, conversation, threadId]);
-  useEffect(() => () => thread.close(), [thread]);
+  useLayoutEffect(() => () => thread.close(), [thread]);
   const actions = useMemo(() => actionsFor(view, team, thread), [view, team, thread]);
   const rules = useMemo(() => ({ ...conversationRules, threadId }), [conversationRules, threadId]);
   const props = { timeline: thread, room, actions, rules };
