@@ -80,7 +80,7 @@ class Person {
         { deadline: Date.now() + kTimeout_ms },
         (error, answer) => {
           if (answer) resolve(answer);
-          else reject(error as Error);
+          else reject(error ?? new Error('the call returned neither a response nor an error'));
         },
       );
       if (cancel) call.cancel();

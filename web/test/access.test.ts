@@ -8,7 +8,7 @@ import { FailoverCaller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { AccountService, Standing } from '../src/gen/parley/v1/api_pb';
-import { Action, ActionSchema, AuditEntrySchema, LoginService } from '../src/gen/parley/v1/on_demand_pb';
+import { Action, AuditEntrySchema, LoginService } from '../src/gen/parley/v1/on_demand_pb';
 import { createAccess } from '../src/model/accounts/access';
 import { describeAuditEntry } from '../src/model/accounts/audit_log_text';
 import type { Session } from '../src/model/contract/accounts';
@@ -76,8 +76,9 @@ test('the user learns that unconfirmed new recovery codes may have replaced the 
 });
 
 test('every audit log action has a distinct description', () => {
-  const sentences = ActionSchema.values.map(({ number }) =>
-    describeAuditEntry(create(AuditEntrySchema, { action: number, subject: 'ben' })),
+  const actions = Object.values(Action).filter((value) => typeof value !== 'string');
+  const sentences = actions.map((action) =>
+    describeAuditEntry(create(AuditEntrySchema, { action, subject: 'ben' })),
   );
   expect(new Set(sentences).size).toBe(sentences.length);
   expect(sentences).toContain('The operator made ben an admin.');

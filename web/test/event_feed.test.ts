@@ -7,12 +7,12 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { FailoverCaller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
-import { WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
+import { Outcome, WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
 import { EventFeed } from '../src/model/connection/event_feed';
 import { TabGroup } from '../src/model/connection/leader_tab_election';
 import type { Connection } from '../src/model/contract/app';
-import type { ConversationTimeline } from '../src/model/messages/timeline';
-import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
+import { ConversationTimeline } from '../src/model/messages/timeline';
+import { asInstanceOf, bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
 import { FakeCluster, refusal } from './fake_cluster';
 
 let cluster: FakeCluster;
@@ -315,7 +315,7 @@ test('a suspended tab hands over its stream, sends nothing twice, and catches up
   cluster.refuseSend = () => {
     if (++attempts > 1) return undefined;
     first.suspend(); // Suspend during the attempt, whose outcome is then unknown.
-    return refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 });
+    return refusal(Code.Unavailable, 'GIVEN_UP', { outcome: Outcome.UNKNOWN });
   };
   one.send('from the first');
   await until(() => statuses(two)[0] === 'committed');
@@ -612,7 +612,7 @@ test('an older response does not roll back the messages around a jump', async ()
     if (name === 'listMessages' && ++reads === 2) failOverToLaggingNode();
     return undefined;
   };
-  await (timeline as ConversationTimeline).refresh();
+  await asInstanceOf(ConversationTimeline, timeline).refresh();
   expect(reads).toBeGreaterThan(2);
   expect(bodies(timeline)).toEqual(shown);
 });
@@ -688,7 +688,7 @@ test("a deletion is not retried with the next account's token", async () => {
   const asked: string[] = [];
   cluster.refuseDelete = (name) => {
     asked.push(name);
-    return name === 'alice' ? refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }) : undefined;
+    return name === 'alice' ? refusal(Code.Unavailable, 'GIVEN_UP', { outcome: Outcome.UNKNOWN }) : undefined;
   };
   const tab = openTab();
   await tab.signIn('alice');

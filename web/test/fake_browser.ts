@@ -203,3 +203,9 @@ export const bodies = (timeline: Timeline): string[] =>
   timeline.messages.value.map((message) => message.body);
 export const statuses = (timeline: Timeline): ShownMessage['status'][] =>
   timeline.messages.value.map((message) => message.status);
+
+// Returns `value` as an instance of the class `type`, so that a test can call methods that views cannot.
+export function asInstanceOf<T>(type: new (...args: never[]) => T, value: unknown): T {
+  if (!(value instanceof type)) throw new Error(`the value is not an instance of ${type.name}`);
+  return value;
+}

@@ -22,7 +22,7 @@ import { DirectUnreadCounts } from '../src/model/conversations/direct_unread_cou
 import { Drafts } from '../src/model/messages/drafts';
 import { ConversationTimeline, type TimelineContext } from '../src/model/messages/timeline';
 import { openStore } from '../src/model/storage/store';
-import { bodies, FakeBrowser, until, type Tab } from './fake_browser';
+import { asInstanceOf, bodies, FakeBrowser, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
 let cluster: FakeCluster;
@@ -160,7 +160,7 @@ test('a response from before a deletion leaves the lists unchanged, and is reque
 test('a conversation that is loaded from a restored cluster before the resync drops the lost messages', async () => {
   cluster.sendFrom('bob', 'alice', 'kept');
   await signIn();
-  const timeline = (await tab.open('bob')) as ConversationTimeline;
+  const timeline = asInstanceOf(ConversationTimeline, await tab.open('bob'));
   const backup = cluster.position;
   cluster.position += 1_000n;
   cluster.sendFrom('bob', 'alice', 'lost');

@@ -23,7 +23,7 @@ import type { FakeEvent } from './fake_team';
 
 const account = 1n;
 const conversationId = 7n;
-const caller = {} as FailoverCaller;
+const caller = {} as unknown as FailoverCaller;
 
 let feed: EventFeed;
 let store: Store;

@@ -3,8 +3,8 @@
 // up-to-date nodes, so that a test decides how current each response is.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import type { ConversationTimeline } from '../src/model/messages/timeline';
-import { bodies, FakeBrowser, until, type Tab } from './fake_browser';
+import { ConversationTimeline } from '../src/model/messages/timeline';
+import { asInstanceOf, bodies, FakeBrowser, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
 let cluster: FakeCluster;
@@ -49,7 +49,7 @@ beforeEach(async () => {
   tab = FakeBrowser.of(cluster).openTab();
   await tab.signIn('alice');
   answerAsOf(ids[990]);
-  timeline = (await tab.open('bob')) as ConversationTimeline;
+  timeline = asInstanceOf(ConversationTimeline, await tab.open('bob'));
 });
 afterEach(() => {
   tab.close();
@@ -115,7 +115,7 @@ test('a merge with an outdated main window does not roll back the excerpt', asyn
 test('a page from a lagging node does not roll back the main window in a merge', async () => {
   timeline.close();
   answerAsOf(afterFirstDeletion);
-  timeline = (await tab.open('bob')) as ConversationTimeline;
+  timeline = asInstanceOf(ConversationTimeline, await tab.open('bob'));
   answerAsOf(undefined);
   await timeline.jumpTo(ids[935]!);
   answerAsOf(beforeDeletions);

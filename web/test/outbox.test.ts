@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { FailoverCaller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
+import { Outcome } from '../src/gen/parley/v1/api_pb';
 import { TextChanges } from '../src/model/common/text_changes';
 import { TabGroup } from '../src/model/connection/leader_tab_election';
 import type { DeliveryStatus } from '../src/model/contract/messages';
@@ -70,7 +71,7 @@ test('a message keeps its key from queued through committed to read', async () =
 test('no tab ever shows a message twice, whichever of them sends it', async () => {
   // Delay reads of the store, as on a busy machine.
   const stored = Object.getPrototypeOf(await openStore(browser.indexedDB)) as Store;
-  const list = Reflect.get(stored, 'list') as (this: Store, account: string) => Promise<OutboxEntry[]>;
+  const list = Reflect.get(stored, 'list');
   const late = vi.spyOn(stored, 'list').mockImplementation(async function (this: Store, account) {
     const entries = await list.call(this, account);
     await new Promise((resolve) => {
@@ -142,7 +143,7 @@ test('a message is shown as retrying while its outcome is unknown', async () => 
   let attempts = 0;
   // The first attempts all end with an unknown outcome.
   cluster.refuseSend = () =>
-    ++attempts < 8 ? refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }) : undefined;
+    ++attempts < 8 ? refusal(Code.Unavailable, 'GIVEN_UP', { outcome: Outcome.UNKNOWN }) : undefined;
   timeline.send('hello');
   await until(() => statuses(timeline)[0] === 'retrying');
   await until(() => statuses(timeline)[0] === 'committed');
@@ -154,7 +155,7 @@ test('a refusal without a position does not settle an earlier unknown outcome', 
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   const answers = [
-    refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }),
+    refusal(Code.Unavailable, 'GIVEN_UP', { outcome: Outcome.UNKNOWN }),
     refusal(Code.InvalidArgument, 'INVALID_BODY'),
     refusal(Code.NotFound, 'RECIPIENT_NOT_FOUND'),
   ];
@@ -213,7 +214,7 @@ test('a message with a forgotten request id is reported as unknown, and never re
   // send the message twice.
   cluster.refuseSend = () =>
     refusal(Code.FailedPrecondition, 'REQUEST_ID_FORGOTTEN', {
-      outcome: 2,
+      outcome: Outcome.UNKNOWN,
       serverTime: { seconds: BigInt(Math.floor(Date.now() / 1000)) },
     });
   timeline.send('hello');
@@ -435,7 +436,7 @@ test('after a lost attempt, a refused id that will soon be valid is retried unti
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
-  const answers = [() => refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }), ahead];
+  const answers = [() => refusal(Code.Unavailable, 'GIVEN_UP', { outcome: Outcome.UNKNOWN }), ahead];
   const shown = new Set<DeliveryStatus | undefined>();
   timeline.messages.subscribe((messages) => {
     for (const message of messages) shown.add(message.status);

@@ -10,7 +10,7 @@ test('storage and channels are shared between tabs at one path, but not across p
   const browser = FakeBrowser.of(new FakeCluster());
   const heard: string[] = [];
   const open = (path: string) => {
-    const page = isolateByPath(browser.platform({} as Tab, `https://example.org${path}`));
+    const page = isolateByPath(browser.platform({} as unknown as Tab, `https://example.org${path}`));
     const channel = page.channel('tabs');
     page.keyValue.onChange((name) => {
       heard.push(`${path}: ${name}`);

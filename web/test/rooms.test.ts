@@ -184,7 +184,7 @@ test('profiles on screen are fetched, and an event changes the name but not the 
     });
   };
   const people = new Profiles(
-    {} as FailoverCaller,
+    {} as unknown as FailoverCaller,
     { read } as unknown as ClusterReader,
     await openStore(undefined),
     kMe,

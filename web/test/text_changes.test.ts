@@ -254,7 +254,10 @@ describe('the quote of an unsent message', () => {
     });
     onTestFinished(() => put.mockRestore());
     changes.retracted(chat, id);
-    await until(() => put.mock.calls.some(([value]) => 'replyTo' in value), 'the failed write');
+    await until(
+      () => put.mock.calls.some(([value]) => Object.hasOwn(value as object, 'replyTo')),
+      'the failed write',
+    );
     put.mockRestore();
     await expectQuote('retracted');
   });

@@ -4,8 +4,8 @@ import { clone, create } from '@bufbuild/protobuf';
 import { expect, test, vi } from 'vitest';
 
 import { MessageSchema, WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
-import type { OpenThread } from '../src/model/messages/thread_timeline';
-import { until } from './fake_browser';
+import { OpenThread } from '../src/model/messages/thread_timeline';
+import { asInstanceOf, until } from './fake_browser';
 import { loaded, TeamFixture } from './team_fixture';
 
 async function openThread() {
@@ -13,7 +13,7 @@ async function openThread() {
   const { cluster, server } = fixture;
   const threadId = fixture.post('first');
   await fixture.signIn();
-  const thread = (await loaded(fixture.tab.app.openThread(fixture.peer, threadId))) as OpenThread;
+  const thread = asInstanceOf(OpenThread, await loaded(fixture.tab.app.openThread(fixture.peer, threadId)));
 
   // Records the thread's current state. The returned function refreshes the thread from that state.
   const recordState = (): (() => Promise<void>) => {

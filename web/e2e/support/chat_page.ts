@@ -165,7 +165,9 @@ export class ChatPage {
       }));
       if (await scroll.evaluate(({ isAtEnd }) => isAtEnd)) return;
       await this.page.keyboard.press('PageDown');
-      await scroll.evaluate(async ({ ended }) => void (await ended));
+      await scroll.evaluate(async ({ ended }) => {
+        await ended;
+      });
     }
   }
 

@@ -17,7 +17,7 @@ import { ActivityModel } from './activity/activity_model';
 import { StoredPreferences } from './activity/preferences';
 import { ReadState } from './activity/read_state';
 import { disconnectedChannel, type Platform } from './browser/platform';
-import { minPosition, ClusterReader, type LoadResult } from './common/cluster_reader';
+import { minPosition, ClusterReader } from './common/cluster_reader';
 import { changesText, TextChanges } from './common/text_changes';
 import { EventFeed, type FeedHandler } from './connection/event_feed';
 import { TabGroup } from './connection/leader_tab_election';
@@ -513,7 +513,7 @@ export class AccountModel implements FeedHandler {
   // Loads a list, and schedules a retry if the load fails or is incomplete.
   async #loadList(list: List): Promise<void> {
     const lists = { conversations: this.conversations, unread: this.unread, rooms: this.#rooms };
-    const reading: Promise<LoadResult> = lists[list].load();
+    const reading = lists[list].load();
     const isComplete = await reading.then(
       (read) => read.isComplete,
       () => false,

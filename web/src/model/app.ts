@@ -43,7 +43,7 @@ export interface AppHelpers {
   readonly timelines: () => Timelines | undefined;
 }
 
-export function createApp(helpers: AppHelpers, platform: Platform = browserPlatform()): RunningApp {
+export function createApp(helpers: AppHelpers, platform = browserPlatform()): RunningApp {
   return new ParleyApp(isolateByPath(platform), helpers);
 }
 

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, existsSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { extname, join } from 'node:path';
-import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
+import { chromium, type BrowserContextOptions, type Page } from 'playwright-core';
 import { build } from 'vite';
 import { kBuildTargets } from '../../build_targets';
 import { kChromiumFlags } from '../chromium_flags';
@@ -65,7 +65,7 @@ export async function createHarness(): Promise<Harness> {
     },
   });
   const server = await serve(folder);
-  const browser: Browser = await chromium.launch({
+  const browser = await chromium.launch({
     executablePath: process.env['CHROMIUM'] ?? '/usr/bin/chromium-headless-shell',
     args: kChromiumFlags,
   });

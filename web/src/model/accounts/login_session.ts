@@ -138,7 +138,7 @@ export class SessionManager {
 
   // Ends the session at the cluster. The browser forgets the session even if the call fails.
   async logOut(): Promise<Outcome> {
-    let outcome: Outcome = done;
+    let outcome = done;
     const { token } = this.#caller;
     const account = this.#account();
     try {

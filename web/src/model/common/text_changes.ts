@@ -77,7 +77,7 @@ export class TextChanges {
   // pass its copies through message() or quote(), so that each run applies the newest changes to them.
   live<T>(build: () => T): ReadonlySignal<T> {
     return computed(() => {
-      void this.#revision.value;
+      this.#revision.valueOf(); // Reads the signal, so that `build` runs again after each change.
       return build();
     });
   }

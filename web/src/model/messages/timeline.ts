@@ -63,6 +63,7 @@ export interface TimelineContext extends PeerContext, LoaderContext, ReadingCont
 // Implements the `Timeline` interface. The code that creates a timeline must call `refresh` once to start
 // loading.
 export class ConversationTimeline implements Timeline {
+  readonly threadId: bigint | undefined;
   readonly key;
   readonly conversationId;
   readonly peer;
@@ -111,8 +112,9 @@ export class ConversationTimeline implements Timeline {
     protected readonly context: TimelineContext,
     peer: Peer,
     options: OpenOptions = {},
-    readonly threadId: bigint | undefined = undefined,
+    threadId?: bigint,
   ) {
+    this.threadId = threadId;
     this.#options = options;
     const { account, drafts, outbox, activity } = context;
     const identity = (this.identity = new TimelinePeer(context, peer));
