@@ -636,7 +636,7 @@ describe('deadlines', () => {
     async (kind) => {
       const alice = await signUp(kind);
       const request = { recipient: alice.name, body: 'hello', requestId: ids.make() };
-      for (let wasQuick = false; !wasQuick; ) {
+      for (let wasQuick = false; !wasQuick;) {
         const start_ms = Date.now();
         try {
           for (const node of cluster.nodes.slice(1)) await node.freeze();

@@ -39,7 +39,7 @@ async function climb(chat: ChatPage): Promise<Climb> {
       element.getBoundingClientRect().top - log.getBoundingClientRect().top;
     const isStart = (): boolean => log.textContent.includes('This is the beginning of your conversation');
     take();
-    for (let idle = 0; idle < 600; ) {
+    for (let idle = 0; idle < 600;) {
       // Scroll up, but stop short of the top. At the top the browser clamps the scroll position to 0, which
       // could hide a wrong adjustment of that position by the web app.
       log.scrollTop = Math.min(log.scrollTop, 150);

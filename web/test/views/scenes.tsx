@@ -86,11 +86,10 @@ function allMarks(timeline: ScriptedTimeline): void {
     now,
   );
   timeline.fill(
-    said.map(
-      (message): ShownMessage =>
-        message.status === 'failed'
-          ? { ...message, failure: 'Recipient does not exist.', canRetry: true }
-          : message,
+    said.map((message): ShownMessage =>
+      message.status === 'failed'
+        ? { ...message, failure: 'Recipient does not exist.', canRetry: true }
+        : message,
     ),
     300,
   );
@@ -123,8 +122,8 @@ function scripts(timeline: ScriptedTimeline): void {
 }
 
 function manyUnread(timeline: ScriptedTimeline): void {
-  const all = longTalk(120, now).map(
-    (message, index): ShownMessage => (index < 40 || message.mine ? message : { ...message, unread: true }),
+  const all = longTalk(120, now).map((message, index): ShownMessage =>
+    index < 40 || message.mine ? message : { ...message, unread: true },
   );
   timeline.fill(all, 300);
   timeline.firstUnreadKey.value = 'long-40';

@@ -28,7 +28,7 @@ export async function markRoomRead(caller: FailoverCaller, roomId: bigint, items
 export async function markDirectRead(caller: FailoverCaller, conversationId: bigint) {
   const options = { token: caller.token };
   const { listMessages, markRead } = MessageService.method;
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const page = await caller.read(listMessages, {
       conversationId,
       unreadOnly: true,

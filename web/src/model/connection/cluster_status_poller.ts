@@ -51,7 +51,7 @@ export class ClusterStatusPoller {
   async #run(): Promise<void> {
     const tried = new Set<string>();
     const { nodes } = this.#caller;
-    for (let failures = 0; !this.#lifetime.signal.aborted; ) {
+    for (let failures = 0; !this.#lifetime.signal.aborted;) {
       if (tried.size >= nodes.count) tried.clear();
       const node = nodes.pick(tried);
       const response = await this.#caller.callOnce(

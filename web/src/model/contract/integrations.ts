@@ -18,8 +18,7 @@ export interface Delivery {
 // Whether this browser receives pushes. 'off' means that the user has not asked for them, or that the
 // browser does not permit notifications.
 export type PushState =
-  | { readonly kind: 'off' | 'subscribing' | 'on' }
-  | { readonly kind: 'failed'; readonly problem: string };
+  { readonly kind: 'off' | 'subscribing' | 'on' } | { readonly kind: 'failed'; readonly problem: string };
 
 // One of the user's sessions that receives pushes.
 export interface PushDevice {

@@ -47,12 +47,7 @@ export interface Enrollment {
 // An action that needed a recent login, and that the views repeat when the browser returns from the provider.
 export interface InterruptedAction {
   readonly name:
-    | 'add_factor'
-    | 'remove_factor'
-    | 'create_recovery_codes'
-    | 'unlink'
-    | 'end_sessions'
-    | 'approve_device';
+    'add_factor' | 'remove_factor' | 'create_recovery_codes' | 'unlink' | 'end_sessions' | 'approve_device';
   readonly argument: string;
 }
 

@@ -299,18 +299,16 @@ export class Conversations {
     });
     // Add a row for each recipient in the outbox that has no loaded conversation. For example, the user may
     // be writing to that recipient for the first time.
-    const unconfirmed = [...waiting].map(
-      ([peer, entries]): BasicRow => ({
-        key: `p${peer}`,
-        peer,
-        ...(entries[0]?.recipientId === undefined ? {} : { peerId: BigInt(entries[0].recipientId) }),
-        peerGone: false,
-        lastLine: lastLine(textOf(entries.at(-1)) ?? ''),
-        lastMine: true,
-        unread: 0,
-        queued: countWaiting(entries),
-      }),
-    );
+    const unconfirmed = [...waiting].map(([peer, entries]): BasicRow => ({
+      key: `p${peer}`,
+      peer,
+      ...(entries[0]?.recipientId === undefined ? {} : { peerId: BigInt(entries[0].recipientId) }),
+      peerGone: false,
+      lastLine: lastLine(textOf(entries.at(-1)) ?? ''),
+      lastMine: true,
+      unread: 0,
+      queued: countWaiting(entries),
+    }));
     return [...unconfirmed, ...rows];
   }
 }

@@ -66,7 +66,7 @@ function crc32(bytes: Uint8Array): number {
 function erasePngTexts(png: Uint8Array, text: string): GpsStatus {
   const view = viewOf(png);
   let location: GpsStatus = 'none';
-  for (let at = 8; at + 12 <= png.length; ) {
+  for (let at = 8; at + 12 <= png.length;) {
     const end = at + 8 + view.getUint32(at);
     if (kPngText.test(text.slice(at + 4, end))) {
       // Clear the chunk, and give it a made-up type that decoders skip.

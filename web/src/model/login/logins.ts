@@ -21,8 +21,7 @@ import { SingleSignOn } from './single_sign_on';
 const methods = LoginService.method;
 
 type FactorProof =
-  | { code: string }
-  | { passkey: MessageInitShape<typeof PasskeyRegistrationSchema>; label: string };
+  { code: string } | { passkey: MessageInitShape<typeof PasskeyRegistrationSchema>; label: string };
 
 // Each attempt of this call replaces the account's recovery codes with new ones. The first attempt therefore
 // gets the call's whole timeout, so that no retry overlaps with it. Otherwise the first attempt could commit

@@ -21,8 +21,7 @@ const kPrefetchBelow = 50;
 const kAway_px = 240; // Beyond this distance from the end, the "Newest" button appears.
 
 export type ScrollTarget =
-  | { readonly kind: 'newest' | 'first_unread' }
-  | Exclude<StartPosition, { readonly kind: 'default' }>;
+  { readonly kind: 'newest' | 'first_unread' } | Exclude<StartPosition, { readonly kind: 'default' }>;
 
 export interface ScrollState {
   readonly isAway: boolean; // Whether the list is scrolled away from the newest message.

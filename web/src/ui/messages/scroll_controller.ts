@@ -13,7 +13,7 @@ function visiblePositions(scroller: HTMLElement): ItemPosition[] {
   const elements = scroller.querySelectorAll<HTMLElement>('[data-key]');
   const { top: edge, bottom: end } = scroller.getBoundingClientRect();
   let low = 0;
-  for (let high = elements.length; low < high; ) {
+  for (let high = elements.length; low < high;) {
     const middle = (low + high) >> 1;
     if ((elements[middle]?.getBoundingClientRect().bottom ?? 0) <= edge) low = middle + 1;
     else high = middle;

@@ -109,8 +109,10 @@ export function keepPlaces(rows: readonly ConversationRow[], before: readonly Pl
     current.delete(placed.row.key);
     return row ? [{ ...placed, row }] : [];
   });
-  const added = [...current.values()].map(
-    (row): PlacedRow => ({ row, section: isDirect(row) ? 'direct' : 'rooms', staysVisible: isUnread(row) }),
-  );
+  const added = [...current.values()].map((row): PlacedRow => ({
+    row,
+    section: isDirect(row) ? 'direct' : 'rooms',
+    staysVisible: isUnread(row),
+  }));
   return [...kept, ...added].sort(bySection);
 }

@@ -75,7 +75,7 @@ function linkAtStart(text: string, start: number): FoundLink | undefined {
 // may hold several links, as in "(https://a.test)(https://b.test)".
 export function linksIn({ start, text }: Reference): FoundLink[] {
   const links: FoundLink[] = [];
-  for (let at = 0; links.length < kMostLinksInWord; ) {
+  for (let at = 0; links.length < kMostLinksInWord;) {
     const found = linkAtStart(text.slice(at), start + at);
     if (!found) return links;
     links.push(found);
