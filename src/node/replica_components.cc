@@ -90,7 +90,9 @@ void ReplicaComponents::start() {
   transport_.start(first_hello(), peer_dispatcher_);
   apply_thread_.start();
   options_.core_thread->start([this] {
-    loop_.run_iteration(inbox_.take_all(), std::chrono::steady_clock::now());
+    // Take the events before reading the clock, so that no event is newer than the time of the iteration.
+    auto events = inbox_.take_all();
+    loop_.run_iteration(std::move(events), std::chrono::steady_clock::now());
     return loop_.next_wakeup();
   });
   blobs_.start();

@@ -121,8 +121,10 @@ CommandResult CommandExecutor::open_session(const AccountRow& account, const Ses
 
 std::size_t CommandExecutor::erase_session(const SessionRow& session) {
   store_.sessions.erase(session);
-  return 1 + store_.access.erase_device(session.hash) + erase_subscription_of(session.hash) +
-         store_.login_policy.erase_deadline(session.hash);
+  const std::size_t devices = store_.access.erase_device(session.hash);
+  const std::size_t subscriptions = erase_subscription_of(session.hash);
+  const std::size_t deadlines = store_.login_policy.erase_deadline(session.hash);
+  return 1 + devices + subscriptions + deadlines;
 }
 
 void CommandExecutor::end_all_sessions(AccountId account, const SessionHash& kept) {

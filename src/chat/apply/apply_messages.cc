@@ -159,7 +159,8 @@ std::size_t CommandExecutor::erase_message(MessageId id) {
 }
 
 std::size_t CommandExecutor::erase_details(MessageId id) {
-  return store_.details.erase(id) + store_.files.release_uses(holder(id), now_ms());
+  const std::size_t detail_rows = store_.details.erase(id);
+  return detail_rows + store_.files.release_uses(holder(id), now_ms());
 }
 
 CommandResult CommandExecutor::apply(const MarkRead& command) {

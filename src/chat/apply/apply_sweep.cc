@@ -77,7 +77,8 @@ void CommandExecutor::sweep_rows_and_tasks(std::size_t& budget) {
   budget -= store_.access.erase_expired(now_ms(), budget);
   while (budget > 0 && !store_.details.first_orphaned().is_none()) {
     const MessageId erased = store_.details.first_orphaned();
-    budget = spend(budget, erase_details(erased) + store_.threads.erase_message(erased));
+    const std::size_t detail_rows = erase_details(erased);
+    budget = spend(budget, detail_rows + store_.threads.erase_message(erased));
   }
   budget -= store_.files.erase_expired(now_ms(), budget);
   sweep_deleted_accounts(budget);
@@ -197,8 +198,11 @@ bool CommandExecutor::clear_conversation(AccountId deleted_account, const Direct
     }
     const auto ids = store_.messages.oldest_in_lane(member.conversation, lane, budget);
     for (const MessageId id : ids) {
-      budget =
-          budget == 0 ? 0 : spend(budget, erase_message(id) + store_.erasures.erase_saved(id, kNoRowLimit));
+      if (budget == 0) {
+        break;
+      }
+      const std::size_t message_rows = erase_message(id);
+      budget = spend(budget, message_rows + store_.erasures.erase_saved(id, kNoRowLimit));
     }
     if (budget == 0) {
       return false;

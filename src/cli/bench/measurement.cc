@@ -201,7 +201,8 @@ void Measurement::measure(load::LoadGenerator& load, BenchReport& report) {
     const std::vector<load::Gap> gaps = figures.gaps.take_long_gaps();
     if (leaders) {
       outages.add(gaps);
-      report_outages(outages.take_completed(leaders->latest(), figures.gaps.current_gap(steady_clock::now())),
+      const auto latest_leader = leaders->latest();
+      report_outages(outages.take_completed(latest_leader, figures.gaps.current_gap(steady_clock::now())),
                      report);
     }
     if (auto text = line.next(figures, steady_clock::now())) {

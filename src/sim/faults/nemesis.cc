@@ -243,7 +243,8 @@ bool Nemesis::arm_crash(SimulatedNode& node, DiskWork work) {
 
 bool Nemesis::crash_during_disk_work() {
   static const std::vector works = {DiskWork::writes_log, DiskWork::compacts_log, DiskWork::commits_state};
-  return arm_crash(leader_or_any(), rng_.pick(works));
+  SimulatedNode& target = leader_or_any();
+  return arm_crash(target, rng_.pick(works));
 }
 
 // Makes a node crash while it receives or installs a snapshot. The crash is armed on all nodes, because any

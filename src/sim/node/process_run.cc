@@ -54,6 +54,7 @@ SimulatedNode::ProcessRun::ProcessRun(SimulatedNode& owner, node::DataFolder fol
       applier_(std::move(folder_.state), folder_.state_error, state_file_,
                {.purge_interval = context_.retention.purge_interval}, folder_.applied(), *this, progress_,
                freshness_, context_.now()),
+      core_seed_(owner.rng_.next()),
       loop_(make_core(), folder_.bootstrap, folder_.last_timestamp,
             {.cluster_list = context_.listed,
              .join = context_.join,
@@ -81,8 +82,8 @@ raft::Core SimulatedNode::ProcessRun::make_core() {
   if (context_.planted_bug == PlantedBug::endless_queue) {
     flow.max_unapplied_bytes = SIZE_MAX;
   }
-  return {raft::Config{.self = self_, .flow = flow, .seed = owner_.rng_.next()},
-          std::move(folder_.recovered.log), folder_.applied()};
+  return {raft::Config{.self = self_, .flow = flow, .seed = core_seed_}, std::move(folder_.recovered.log),
+          folder_.applied()};
 }
 
 node::Hello SimulatedNode::ProcessRun::hello(const base::ClusterId& cluster_id) const {

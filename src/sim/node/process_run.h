@@ -228,6 +228,9 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   node::PeerAdmission admission_;
   BlobRunner blobs_{*this, *owner_.disk_, owner_.folder_, process_id_};
   node::Applier applier_;
+  // Drawn separately because another argument of `loop_` also draws a random number, and compilers evaluate
+  // arguments in different orders.
+  const std::uint64_t core_seed_;
   node::CoreLoop loop_;
 };
 
