@@ -22,7 +22,8 @@ Contents contents_of(const std::string& state) {
 std::string random_state(std::size_t size_bytes, std::mt19937& random) {
   std::string state;
   while (state.size() < size_bytes) {
-    state.append(random() % 100'000 == 0 ? 700'000 : 1, static_cast<char>(random()));
+    const std::size_t run_bytes = random() % 100'000 == 0 ? 700'000 : 1;
+    state.append(run_bytes, static_cast<char>(random()));
   }
   return state;
 }

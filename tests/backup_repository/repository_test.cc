@@ -351,8 +351,8 @@ TEST_F(RepositoryTest, DamagedManifestIsNeitherRestoredSilentlyNorPrunedNorSwept
   EXPECT_THAT(outcome_of(restore_fake_chat(access)), HasSubstr("add --restore-name " + first));
   expect_restores(first, monday);
   EXPECT_THAT(verify(open()).damaged_backups, ElementsAre(Key(second)));
-  EXPECT_THAT(outcome_of(prune_all_but(write(monday)->name, open())),
-              HasSubstr("to give up that backup, delete"));
+  const std::string newest = write(monday)->name;
+  EXPECT_THAT(outcome_of(prune_all_but(newest, open())), HasSubstr("to give up that backup, delete"));
   s3.objects[manifest_object_name(second)].back() ^= 1;
   expect_restores(second, tuesday);
 }

@@ -97,7 +97,8 @@ class RandomBlobRun {
         lose_data(node, blob);
         break;
       default:
-        node.disk->inject(static_cast<sim::DiskFault>(rng_.below(4)), rng_.below(10));
+        const auto disk_fault = static_cast<sim::DiskFault>(rng_.below(4));
+        node.disk->inject(disk_fault, rng_.below(10));
     }
   }
   // Wipes the node or damages one of its blobs, provided that the nodes which have lost data remain a

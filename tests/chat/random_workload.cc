@@ -108,7 +108,8 @@ void RandomWorkload::change_rooms(const User& user) {
     (void)harness_.apply(
         MakeLink{.request = harness_.new_request_key(), .hash = *invitation_, .rooms = {random_room()}});
   } else {
-    (void)harness_.apply_as<JoinOrLeave>(user, random_room(), pick(4) != 0);
+    const RoomId room = random_room();
+    (void)harness_.apply_as<JoinOrLeave>(user, room, pick(4) != 0);
   }
 }
 
@@ -155,10 +156,12 @@ void RandomWorkload::change_personal_data(const User& user) {
     case 4:
       (void)harness_.apply_as<SaveMessage>(user, message, removes);
       break;
-    case 5:
-      (void)harness_.apply_as<SetConversationPreference>(user, random_room(),
-                                                         static_cast<NotificationLevel>(pick(4)), !removes);
+    case 5: {
+      const RoomId room = random_room();
+      const auto level = static_cast<NotificationLevel>(pick(4));
+      (void)harness_.apply_as<SetConversationPreference>(user, room, level, !removes);
       break;
+    }
     default:
       const QuietHours hours{.end_minute = static_cast<std::uint32_t>(1 + pick(600)),
                              .time_zone = "Europe/Berlin"};

@@ -80,8 +80,8 @@ TEST(SqlCost, RoomSendRunsTheSameStatementsAsADirectSend) {
     }
     return tracer.statements;
   };
-  EXPECT_EQ(statements_of([&] { return harness.send_to_room(ada, room, "hello"); }),
-            statements_of([&] { return harness.try_send(ada, "x1"); }));
+  const auto room_statements = statements_of([&] { return harness.send_to_room(ada, room, "hello"); });
+  EXPECT_EQ(room_statements, statements_of([&] { return harness.try_send(ada, "x1"); }));
 }
 
 TEST(SqlCost, SendsReadNoRowsAndAreInsertedInBatches) {

@@ -191,9 +191,11 @@ TEST_F(Limits, SurvivesRandomlyMutatedRequests) {
         case 1:
           bytes.erase(at, below(20));
           break;
-        case 2:
-          bytes.insert(at, bytes.substr(below(bytes.size()), below(40)));
+        case 2: {
+          const std::size_t from = below(bytes.size());
+          bytes.insert(at, bytes.substr(from, below(40)));
           break;
+        }
         case 3:
           bytes.resize(at + 1);
           break;

@@ -43,7 +43,8 @@ class RandomLogRun {
                           .preallocates_in_thread = false};
     const bool injects = one_in(3);
     if (injects) {
-      disk_.inject(one_in(2) ? DiskFault::fails : DiskFault::power_fails, random_() % 60);
+      const DiskFault fault = one_in(2) ? DiskFault::fails : DiskFault::power_fails;
+      disk_.inject(fault, random_() % 60);
     }
     auto opened = Log::open(disk_, kFolder, options);
     if (!opened) {
@@ -85,7 +86,8 @@ class RandomLogRun {
     const bool injects = one_in(15);
     if (injects) {
       const DiskFault faults[] = {DiskFault::fails, DiskFault::power_fails, DiskFault::out_of_space};
-      disk_.inject(faults[random_() % 3], random_() % 4);
+      const DiskFault fault = faults[random_() % 3];
+      disk_.inject(fault, random_() % 4);
     }
     DiskResult<void> done;
     Log& log = opened_->log;

@@ -147,10 +147,11 @@ class RandomErasure {
     const MessageId id = sent.message.id;
     const testing::User& user = users_[below(kActiveUsers)];
     switch (below(8)) {
-      case 0:
-        harness_.apply_as<ChangeMessage>(users_[sent.author], id, MessageChange::edit,
-                                         sent.message.body + std::to_string(below(9)), mentions());
+      case 0: {
+        const std::string body = sent.message.body + std::to_string(below(9));
+        harness_.apply_as<ChangeMessage>(users_[sent.author], id, MessageChange::edit, body, mentions());
         break;
+      }
       case 1:
         sent.is_retracted |=
             harness_.apply_as<ChangeMessage>(user, id, MessageChange::retract).verdict == Verdict::done;

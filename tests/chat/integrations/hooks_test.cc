@@ -201,7 +201,8 @@ TEST_F(Hooks, AReplyAppearsWhereverItsMessageDoes) {
 }
 
 TEST_F(Hooks, APrivateReplyIsADirectMessageToTheAuthor) {
-  PostHookMessage command = hook_reply(create_calling_hook("deploy"), reply(bob_, post(cat_)));
+  const HookId hook = create_calling_hook("deploy");
+  PostHookMessage command = hook_reply(hook, reply(bob_, post(cat_)));
   command.is_private = true;
   EXPECT_EQ(posted(command, bob_).recipient, bob_.id);
   EXPECT_EQ(message_count(), 2U) << "the room has only Cat's message and Bob's reply";

@@ -52,7 +52,8 @@ class RandomIntegrations {
   }
 
   void create_bot() {
-    const CommandResult created = as_operator<CreateBot>(std::to_string(pick(3)) + "-bot", "", pick(2) == 0);
+    const std::string name = std::to_string(pick(3)) + "-bot";
+    const CommandResult created = as_operator<CreateBot>(name, "", pick(2) == 0);
     if (created.verdict == Verdict::done) {
       bots_.push_back({.id = AccountId(created.position.value()), .session = harness_.new_session()});
       as_operator<SetBotToken>(bots_.back().id, TokenId(), bots_.back().session);

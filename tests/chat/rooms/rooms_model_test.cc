@@ -142,8 +142,9 @@ class RoomModelCheck {
 
   void create(const testing::User& user) {
     const std::string name = std::to_string(rooms_.size());
-    ModelRoom& room =
-        rooms_.emplace_back(RoomId(harness_.position().value() + 1), pick(3) == 0, pick(3) == 0);
+    const bool is_closed = pick(3) == 0;
+    const bool hides_past = pick(3) == 0;
+    ModelRoom& room = rooms_.emplace_back(RoomId(harness_.position().value() + 1), is_closed, hides_past);
     check_result(
         harness_.apply_as<CreateRoom>(user, NormalizedName{name, name}, "", room.is_closed, room.hides_past),
         true);

@@ -680,7 +680,8 @@ TEST_F(SearchIndexTest, TakesLessThanHalfTheSpaceOfTheText) {
   for (std::size_t i = 0; i < kMessages; ++i) {
     std::string body;
     while (body.size() < kBodyBytes) {
-      body += "word" + std::to_string(random() % (1U << random() % 12)) + ' ';
+      const auto draw = random();
+      body += "word" + std::to_string(draw % (1U << random() % 12)) + ' ';
     }
     post(body);
   }

@@ -124,7 +124,8 @@ void run_with_faults(FileWorkload& workload) {
       const auto index = static_cast<std::ptrdiff_t>(schedule.pick(cluster.files.size()));
       workload.delete_file(std::next(cluster.files.begin(), index)->first);
     }
-    workload.upload(schedule.pick(3), !schedule.one_in(4));
+    const std::size_t content = schedule.pick(3);
+    workload.upload(content, !schedule.one_in(4));
     for (std::size_t idle = schedule.pick(30); idle > 0; --idle) {
       cluster.pause();
     }
