@@ -1,15 +1,27 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 # The release series. cmake/version.py appends the commit's time and hash (docs/releases.md).
 project(parley VERSION 0.7 LANGUAGES CXX)
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "Parley needs GCC 16 or newer, but ${CMAKE_CXX_COMPILER} is GCC ${CMAKE_CXX_COMPILER_VERSION}.")
+endif()
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # Parley has no modules, and CMake leaves scanned files out of unity builds.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_LINK_DEPENDS_NO_SHARED ON)
 
 option(BUILD_TESTING "Also build the tests and benchmarks" ON)
-option(PARLEY_PRECOMPILE_HEADERS "Use precompiled headers (needs Clang and Ninja)" OFF)
+option(PARLEY_PRECOMPILE_HEADERS "Use precompiled headers (needs Ninja and ccache)" OFF)
+
+# The programs need the compiler's own C++ library, which is newer than the one that Debian 12 installs.
+separate_arguments(compiler_flags UNIX_COMMAND "${CMAKE_CXX_FLAGS}")
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${compiler_flags} -print-file-name=libstdc++.so.6
+  OUTPUT_VARIABLE parley_cxx_library OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+file(REAL_PATH "${parley_cxx_library}" parley_cxx_library)
+cmake_path(GET parley_cxx_library PARENT_PATH CMAKE_BUILD_RPATH)
 
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
@@ -22,7 +34,7 @@ find_package(OpenSSL 3 REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(SQLite3 REQUIRED)
 find_package(SQLiteCpp REQUIRED)
-find_package(Boost 1.81 REQUIRED)
+find_package(Boost 1.81 CONFIG REQUIRED)
 find_package(prometheus-cpp CONFIG REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(nlohmann_json 3 REQUIRED)

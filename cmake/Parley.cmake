@@ -21,13 +21,26 @@ target_compile_definitions(parley_options INTERFACE _GLIBCXX_ASSERTIONS)
 # CMAKE_CXX_STANDARD does not reach a project that uses src/raft as a library, but the headers need C++23 there too.
 target_compile_features(parley_options INTERFACE cxx_std_23)
 # The warnings are not imposed on projects that use src/raft as a library.
-if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+if(PROJECT_IS_TOP_LEVEL)
   target_compile_options(parley_options INTERFACE
-    -Werror -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Wold-style-cast
-    -Woverloaded-virtual -Wimplicit-fallthrough -Wcast-align -Wcast-qual -Wunused -Wnull-dereference
-    -Wdouble-promotion -Wformat=2 -Wextra-semi -Wrange-loop-analysis -Wunreachable-code -Wundef
+    -Werror -Wall -Wextra -Wpedantic -Wconversion -Wnon-virtual-dtor -Wold-style-cast
+    -Woverloaded-virtual -Wimplicit-fallthrough -Wcast-align -Wcast-qual -Wunused -Wdouble-promotion -Wformat=2
+    -Wextra-semi -Wundef
     # Designated initializers leave the rest to default member initializers, which is what we want.
-    -Wno-missing-field-initializers -Wno-missing-designated-field-initializers)
+    -Wno-missing-field-initializers
+    # Debian's Abseil includes <ciso646>, which has a #warning since C++20.
+    -Wno-cpp)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    # GCC either lacks these warnings, or reports correct code with them. The linter applies them to every file.
+    target_compile_options(parley_options INTERFACE -Wshadow -Wsign-conversion -Wnull-dereference
+      -Wrange-loop-analysis -Wunreachable-code -Wno-missing-designated-field-initializers)
+  else()
+    target_compile_options(parley_options INTERFACE
+      # In a unity build, GCC takes the source files for headers, and objects to their anonymous namespaces.
+      -Wno-subobject-linkage
+      # The optimizer reports the unused storage of an empty std::optional or std::expected as uninitialized.
+      -Wno-maybe-uninitialized)
+  endif()
 endif()
 target_link_libraries(parley_options INTERFACE Threads::Threads)
 

@@ -6,10 +6,10 @@
 #
 # - A precompiled header has no modification times, and its paths are relative to the build folder. It is therefore
 #   valid in every clone, and ccache can store it (see compile_header.sh).
-# - A source file names its precompiled header in options of the form -Xclang=…, which ccache passes on without
-#   interpreting them. Clang's preprocessor replaces the precompiled header with its source, so the cache key covers the
-#   same text as without precompiling. check_header_is_current.sh stops the build if that source has changed since it
-#   was precompiled.
+# - ccache does not notice that a source file uses a precompiled header. GCC finds that header through an include
+#   folder, and Clang through options of the form -Xclang=…, which ccache passes on without interpreting them. Both
+#   preprocessors read the header's source instead, so the cache key covers the same text as without precompiling.
+#   check_header_is_current.sh stops the build if that source has changed since it was precompiled.
 
 # The libraries whose macros and include folders each header needs.
 set(parley_standard_libraries fmt::fmt)
@@ -65,12 +65,19 @@ function(parley_precompile_header name header options output)
   add_library(${name}_object OBJECT EXCLUDE_FROM_ALL ${source})
   target_link_libraries(${name}_object PRIVATE parley_options ${parley_${header}_libraries})
   target_include_directories(${name}_object PRIVATE ${PROJECT_SOURCE_DIR})
-  target_compile_options(${name}_object PRIVATE -xc++-header -fpch-instantiate-templates -pthread ${options})
-  # With --relocatable-pch, Clang stores the headers' paths relative to the folder that -isysroot names. On Linux,
-  # -isysroot has no other effect. The folder's path must be absolute, so the option is passed as -Xclang=…, which
-  # ccache does not rewrite.
-  target_compile_options(${name}_object PRIVATE
-    --relocatable-pch -Xclang=-isysroot${PROJECT_BINARY_DIR} "SHELL:-Xclang -fno-pch-timestamp")
+  target_compile_options(${name}_object PRIVATE -xc++-header -pthread ${options})
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    # With --relocatable-pch, Clang stores the headers' paths relative to the folder that -isysroot names. On Linux,
+    # -isysroot has no other effect. The folder's path must be absolute, so the option is passed as -Xclang=…, which
+    # ccache does not rewrite.
+    target_compile_options(${name}_object PRIVATE -fpch-instantiate-templates
+      --relocatable-pch -Xclang=-isysroot${PROJECT_BINARY_DIR} "SHELL:-Xclang -fno-pch-timestamp")
+  else()
+    # GCC finds a precompiled header only under the name of its source with the suffix .gch.
+    cmake_path(GET output PARENT_PATH folder)
+    file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/${folder})
+    file(CREATE_LINK ${header}.h.o ${PROJECT_BINARY_DIR}/${folder}/${header}.h.gch SYMBOLIC)
+  endif()
   if(header MATCHES "^server")
     target_compile_definitions(${name}_object PRIVATE BOOST_ASIO_NO_DEPRECATED)
   endif()
@@ -84,7 +91,7 @@ function(parley_precompile_header name header options output)
 endfunction()
 
 function(parley_use_header target header)
-  # Clang needs one precompiled header for optimized code, and another for unoptimized code.
+  # The compilers need one precompiled header for optimized code, and another for unoptimized code.
   get_target_property(target_options ${target} COMPILE_OPTIONS)
   set(name precompiled_${header})
   set(options "")
@@ -99,15 +106,24 @@ function(parley_use_header target header)
   endif()
 
   add_dependencies(${target} ${name})
-  target_compile_options(${target} PRIVATE -Xclang=-include-pch -Xclang=${output} -pthread)
-  # Clang resolves the precompiled header's relative paths against this folder.
-  target_compile_options(${target} PRIVATE "SHELL:-isysroot \"${PROJECT_BINARY_DIR}\"")
+  target_compile_options(${target} PRIVATE -pthread)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    # Clang resolves the precompiled header's relative paths against the folder that -isysroot names.
+    target_compile_options(${target} PRIVATE
+      -Xclang=-include-pch -Xclang=${output} "SHELL:-isysroot \"${PROJECT_BINARY_DIR}\"")
+  else()
+    # Without -Winvalid-pch, GCC would silently read the source of a precompiled header that it cannot use.
+    # -fpch-deps lists the headers inside the precompiled header as dependencies of the object file.
+    target_compile_options(${target} PRIVATE -iquoteCMakeFiles/${name}_object.dir
+      "SHELL:-include cmake/precompiled/${header}.h" -Winvalid-pch -fpch-deps)
+  endif()
   parley_checking_launcher(launcher ${output})
   set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "${launcher}")
   target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:${name}_object,COMPILE_DEFINITIONS>)
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
   foreach(library IN LISTS parley_${header}_libraries)
     target_include_directories(${target} SYSTEM PRIVATE $<TARGET_PROPERTY:${library},INTERFACE_INCLUDE_DIRECTORIES>)
+    target_compile_options(${target} PRIVATE $<TARGET_PROPERTY:${library},INTERFACE_COMPILE_OPTIONS>)
   endforeach()
 endfunction()
 

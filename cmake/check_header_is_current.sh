@@ -5,8 +5,8 @@
 # header FILE. After running COMMAND, the script compares the source headers of FILE with their checksums in
 # FILE.checksums, and fails if one differs. That happens if someone saves a source header during a build. ccache may
 # then have computed its cache key from one version of that header, while the compiler read another. The failure keeps
-# ccache from storing the compiler's output under the wrong key. Clang itself notices only a change in a source header's
-# size, because FILE contains no modification times.
+# ccache from storing the compiler's output under the wrong key. GCC itself does not check the source headers, and Clang
+# notices only a change in their size, because FILE contains no modification times.
 set -euo pipefail
 "$@"
 if ! b2sum --check --quiet "$PARLEY_PRECOMPILED_HEADER.checksums" >&2; then

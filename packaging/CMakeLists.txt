@@ -11,6 +11,10 @@ add_custom_command(
   VERBATIM)
 add_custom_target(parley_installed ALL DEPENDS ${generated}/man/man1/parley.1.gz)
 
+# The programs need a newer C++ library than Debian 12 has, so a private copy of the compiler's library is installed
+# with them. Debian's C++ libraries, such as gRPC, then use that copy too, because it is backward compatible.
+install(FILES ${parley_cxx_library} DESTINATION lib/parley RENAME libstdc++.so.6 COMPONENT programs)
+set_target_properties(parley parleyd PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/parley")
 install(TARGETS parley parleyd COMPONENT programs)
 install(DIRECTORY ${generated}/ TYPE DATA COMPONENT programs)
 install(DIRECTORY monitoring/ DESTINATION ${CMAKE_INSTALL_DATADIR}/parley COMPONENT programs)

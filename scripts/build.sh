@@ -5,6 +5,7 @@
 build_targets() (
   local preset=$1
   shift
+  [[ $preset == release ]] || require_packages clang
   mkdir -p "build/$preset"
   # Only one build may use a folder at a time. `./dev test --all`, for example, builds the asan preset both in the
   # background and in the foreground.
@@ -13,7 +14,9 @@ build_targets() (
     echo "configuring build/$preset"
     # configure.log is replaced only if CMake succeeds. After a failure, the condition above therefore still holds, and
     # the next build runs CMake again.
-    cmake --preset "$preset" >"build/$preset/configure.new" 2>&1 || { cat "build/$preset/configure.new"; return 1; }
+    # --fresh discards CMake's cache. Otherwise CMake would ignore a changed toolchain file, and would forget the
+    # preset's other settings if the compiler had changed.
+    cmake --fresh --preset "$preset" >"build/$preset/configure.new" 2>&1 || { cat "build/$preset/configure.new"; return 1; }
     mv "build/$preset/configure.new" "build/$preset/configure.log"
   fi
   NINJA_STATUS='[%f/%t %p %es] ' ninja -C "build/$preset" -j "$CPU_COUNT" "$@"
@@ -41,7 +44,6 @@ dev_build() {
     [[ $preset =~ ^(release|debug|asan|tsan)$ ]] || die "unknown preset '$preset'; use release, debug, asan or tsan"
   done
   require_packages build
-  [[ $* != *san* ]] || require_packages test # for the sanitizers' runtime libraries
   for preset; do build_targets "$preset"; done
 }
 

@@ -47,7 +47,7 @@ translation_units() {
   done | sort -u
 }
 
-check_format() { cxx_files | xargs -r clang-format-19 --dry-run -Werror; }
+check_format() { cxx_files | xargs -r clang-format-22 --dry-run -Werror; }
 check_layers() { python3 -B tests/layers/layers.py --self-check .; }
 check_source_rules() { python3 -B tests/lint/source_rules.py --self-check .; }
 check_folder_sizes() { python3 -B tests/lint/folder_sizes.py --self-check .; }
@@ -138,6 +138,6 @@ END
 dev_format() {
   [[ $# == 0 ]] || die './dev format takes no arguments'
   require_packages lint
-  cxx_files | xargs -r clang-format-19 -i
+  cxx_files | xargs -r clang-format-22 -i
   python_files | xargs -r black --quiet
 }

@@ -5,8 +5,7 @@
 # with dpkg-query.
 
 packages_build=(
-  git=git python3=python3 cmake=cmake ninja-build=ninja ccache=ccache mold=mold pkg-config=pkg-config
-  clang-19=clang++-19 libstdc++-12-dev libc6-dev libjemalloc2 nodejs=node npm=npm
+  git=git python3=python3 ninja-build=ninja ccache=ccache mold=mold pkg-config=pkg-config binutils libc6-dev
   libgrpc++-dev libprotobuf-dev protobuf-compiler=protoc protobuf-compiler-grpc=grpc_cpp_plugin
   libboost1.81-dev libnghttp2-dev prometheus-cpp-dev libsqlite3-dev libsqlitecpp-dev libsodium-dev libspdlog-dev
   libfmt-dev libtomlplusplus-dev libreadline-dev libutf8proc-dev nlohmann-json3-dev
@@ -15,9 +14,11 @@ packages_build=(
   libcbor-dev libcjose-dev liboath-dev
   libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev
 )
+# The presets other than release compile with Clang.
+packages_clang=(clang-22=clang++-22 libclang-rt-22-dev llvm-22=llvm-symbolizer-22 libjemalloc2)
+packages_certificates=(ca-certificates)
 packages_package=(dpkg-dev=dpkg-shlibdeps file=file)
 packages_test=(
-  libclang-rt-19-dev llvm-19=llvm-symbolizer-19
   curl=curl iproute2=ip iptables=iptables tmux=tmux faketime=faketime procps=pgrep chromium=chromium
   apache2-bin=apache2 python3-grpcio python3-yaml grpc-proto nghttp2-client=h2load openssl=openssl
   libnss3-tools=certutil zbar-tools=zbarimg zstd=zstd zsh=zsh fish=fish chromium-headless-shell=chromium-headless-shell
@@ -25,11 +26,12 @@ packages_test=(
   "${packages_package[@]}"
 )
 packages_lint=(
-  clang-format-19=clang-format-19 clang-tidy-19=clang-tidy-19 codespell=codespell shellcheck=shellcheck flake8=flake8
+  clang-format-22=clang-format-22 clang-tidy-22=clang-tidy-22 codespell=codespell shellcheck=shellcheck flake8=flake8
   black=black mypy=mypy python3-protobuf
+  "${packages_clang[@]}"
 )
 # Older releases, which the tests of upgrades build, need these packages too.
-packages_old_releases=(libcli11-dev)
+packages_old_releases=(clang-19=clang++-19 libstdc++-12-dev libcli11-dev)
 packages_docs=(mkdocs=mkdocs)
 packages_screenshots=(fonts-noto-color-emoji)
 packages_webkit=(webkit2gtk-driver=WebKitWebDriver xvfb=xvfb-run xauth=xauth python3-selenium)
@@ -103,8 +105,15 @@ is_unpacked() {
   [[ -x build/unpacked/usr/sbin/$program || -x build/unpacked/usr/bin/$program ]] || has_program "$program"
 }
 
-# require_packages GROUP…: installs or unpacks the missing packages of these groups, such as `build` or `test`.
+# require_packages GROUP…: provides what these groups need, such as `build` or `test`. The group `build` also needs the
+# toolchain, which is checked first, so that a machine without it fails before any package is installed.
 require_packages() {
+  [[ " $* " != *' build '* ]] || require_toolchain
+  install_missing_packages "$@"
+}
+
+# install_missing_packages GROUP…: installs or unpacks the missing packages of these groups.
+install_missing_packages() {
   local group entry to_install=() to_unpack=()
   for group; do
     local -n installed=packages_$group unpacked=unpacked_$group

@@ -195,6 +195,9 @@ release_commit() {
   git rev-parse -q --verify --short "${listed:-${1##*+g}}^{commit}" ||
     die "unknown release or commit '${listed:-$1}'; see docs/releases.md"
 }
+# The older releases compile with Clang 19 and Debian's C++ library. Clang might otherwise choose a newer GCC's library.
+old_release_flags=-DCMAKE_CXX_FLAGS=--gcc-install-dir=/usr/lib/gcc/$HOSTTYPE-linux-gnu/12
+
 # build_release COMMIT: builds the parleyd of an older release in build/released/COMMIT, unless it is there already.
 build_release() {
   local folder=$REPO_ROOT/build/released/$1
@@ -203,7 +206,8 @@ build_release() {
     heading "building the release $1"
     mkdir -p "$folder"
     git archive "$1" | tar -x -C "$folder"
-    (cd "$folder" && cmake --preset release >/dev/null && ninja -C build/release -j "$CPU_COUNT" parleyd)
+    (cd "$folder" && cmake --preset release "$old_release_flags" >/dev/null)
+    ninja -C "$folder/build/release" -j "$CPU_COUNT" parleyd
   fi
 }
 soak_upgrade() {
@@ -231,7 +235,7 @@ build_replay_program() (
   echo "parley_program(replay_log SOURCES \"$REPO_ROOT/tests/chat/replay/replay_log.cc\" DEPENDS parley_chat)" \
     >src/replay/CMakeLists.txt
   cmake --preset release -DCMAKE_CXX_FLAGS_PARLEY=-O0 -DBUILD_TESTING=OFF -DPARLEY_PRECOMPILE_HEADERS=OFF \
-    --no-warn-unused-cli >/dev/null
+    "$old_release_flags" --no-warn-unused-cli >/dev/null
   ninja -C build/release -j "$CPU_COUNT" replay_log
 )
 # Replays the logs that state_hashes.txt and hash_sums.txt list with each earlier release, and compares each result

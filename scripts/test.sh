@@ -25,7 +25,7 @@ quick_stages=(
 # when that stage's log appears. The stage "prebuild asan" starts the asan build in the background at the lowest
 # priority (the track "idle"), and the stage "build asan" later finishes that build.
 all_stages=(
-  'install              |  2 | require_packages build test webkit'
+  'install              |  2 | require_packages build test clang webkit'
   'build release        | 11 | build_targets release'
   'prebuild asan        | 20 | build_asan_tests                  | idle'
   'simulator seeds      | 10 | test_simulator_seeds              | idle'

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#ifdef __clang__
 namespace parley_precompiled {
 
 inline void instantiate_logging(const std::string& text) {
@@ -14,3 +15,4 @@ inline void instantiate_logging(const std::string& text) {
 }
 
 }  // namespace parley_precompiled
+#endif

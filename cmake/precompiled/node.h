@@ -7,6 +7,7 @@
 #include "node/core/core_loop.h"
 #include "node/replica.h"
 
+#ifdef __clang__
 namespace parley_precompiled {
 
 template <typename Variant>
@@ -21,3 +22,4 @@ inline void instantiate_node(parley::node::CoreEvent& event, parley::node::PeerM
 }
 
 }  // namespace parley_precompiled
+#endif

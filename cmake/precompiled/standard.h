@@ -47,8 +47,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-// Nothing calls the functions in this namespace. The templates that they use are instantiated once, in the
-// precompiled header, instead of in every file.
+// Nothing calls the functions in this namespace. Clang instantiates the templates that they use once, in the
+// precompiled header, instead of in every file. GCC cannot do that, so the functions would only slow it down.
+#ifdef __clang__
 namespace parley_precompiled {
 
 inline void instantiate_standard(std::string text, std::vector<std::string> texts,
@@ -64,3 +65,4 @@ inline void instantiate_standard(std::string text, std::vector<std::string> text
 }
 
 }  // namespace parley_precompiled
+#endif

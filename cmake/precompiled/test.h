@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#ifdef __clang__
 namespace parley_precompiled {
 
 inline void instantiate_test(const std::string& text, const std::vector<std::string>& texts) {
@@ -21,3 +22,4 @@ inline void instantiate_test(const std::string& text, const std::vector<std::str
 }
 
 }  // namespace parley_precompiled
+#endif

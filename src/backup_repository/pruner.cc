@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
+#include <functional>
 #include <set>
 #include <utility>
 
@@ -39,18 +39,11 @@ void keep_only_owned(std::vector<ListedBackup>& backups, const Ownership& owners
 }
 
 // Puts the highest log position first, and keeps the order of backups with the same position. Every backup
-// must have a summary. The function sorts with a multimap, because std::stable_sort would make Clang 19
-// report a deprecated call inside libstdc++ 12.
+// must have a summary.
 void sort_by_position(std::vector<ListedBackup>& backups) {
-  std::multimap<std::uint64_t, ListedBackup, std::greater<>> by_position;
-  for (ListedBackup& backup : backups) {
-    const std::uint64_t position = backup.summary->contents.position.value();
-    by_position.emplace(position, std::move(backup));
-  }
-  backups.clear();
-  for (auto& [position, backup] : by_position) {
-    backups.push_back(std::move(backup));
-  }
+  std::ranges::stable_sort(backups, std::greater(), [](const ListedBackup& backup) {
+    return backup.summary->contents.position.value();
+  });
 }
 
 // Applies the policy to `backups`, which are sorted by log position, highest first.

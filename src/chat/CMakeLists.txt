@@ -138,7 +138,7 @@ parley_library(parley_chat
     tables/logins/login_policy_table.cc
     tables/logins/login_rate_limit_table.cc
     tables/logins/sso_table.cc
-  DEPENDS parley_base parley_chat_text parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium
+  DEPENDS parley_base parley_chat_text parley_proto Boost::headers SQLiteCpp SQLite3::SQLite3 PkgConfig::sodium
     PkgConfig::utf8proc)
 # sqlite3.h declares the preupdate hook only if this macro is defined. Debian's SQLite is built with the hook.
 target_compile_definitions(parley_chat PRIVATE SQLITE_ENABLE_PREUPDATE_HOOK)

@@ -24,7 +24,7 @@ parley_library(parley_importer
     slack/slack_message.cc
   DEPENDS parley_base fmt::fmt nlohmann_json::nlohmann_json)
 target_link_libraries(parley_importer PRIVATE
-  parley_chat_text parley_webhooks absl::time PkgConfig::utf8proc PkgConfig::zip SQLiteCpp SQLite::SQLite3)
+  parley_chat_text parley_webhooks absl::time PkgConfig::utf8proc PkgConfig::zip SQLiteCpp SQLite3::SQLite3)
 
 # The writer is a library of its own, so that programs that only read exports need not link the state machine.
 parley_library(parley_import_writer

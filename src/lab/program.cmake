@@ -10,7 +10,7 @@ parley_library(parley_lab_net
     net/tcp_environment.cc
     net/tcp_server.cc
     net/wire_format.cc
-  DEPENDS parley_base SQLiteCpp SQLite::SQLite3 Boost::headers fmt::fmt nlohmann_json::nlohmann_json)
+  DEPENDS parley_base SQLiteCpp SQLite3::SQLite3 Boost::headers fmt::fmt nlohmann_json::nlohmann_json)
 
 parley_program(parley-lab
   SOURCES

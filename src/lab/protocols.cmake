@@ -13,5 +13,5 @@ parley_library(parley_lab_protocols
     protocols/raft_storage.cc
     protocols/registry.cc
     protocols/write_to_all.cc
-  DEPENDS parley_base parley_raft SQLiteCpp SQLite::SQLite3 fmt::fmt Boost::headers nlohmann_json::nlohmann_json
+  DEPENDS parley_base parley_raft SQLiteCpp SQLite3::SQLite3 fmt::fmt Boost::headers nlohmann_json::nlohmann_json
     PkgConfig::sodium PkgConfig::utf8proc)

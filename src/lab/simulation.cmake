@@ -42,4 +42,4 @@ parley_library(parley_lab_simulation
     trace/examples.cc
     trace/trace_file.cc
     ${CMAKE_CURRENT_BINARY_DIR}/example_files.cc
-  DEPENDS parley_lab_protocols parley_base parley_raft SQLiteCpp SQLite::SQLite3 fmt::fmt nlohmann_json::nlohmann_json)
+  DEPENDS parley_lab_protocols parley_base parley_raft SQLiteCpp SQLite3::SQLite3 fmt::fmt nlohmann_json::nlohmann_json)

@@ -31,7 +31,7 @@ parley_library(parley_simulator
     scenarios/random_fault_run.cc
     scenarios/seed_runner.cc
     scenarios/snapshot_crash.cc
-  DEPENDS parley_args parley_node parley_sim_disk parley_sim_scheduler SQLiteCpp SQLite::SQLite3 fmt::fmt
+  DEPENDS parley_args parley_node parley_sim_disk parley_sim_scheduler SQLiteCpp SQLite3::SQLite3 fmt::fmt
     spdlog::spdlog)
 
 # A seed spends most of its time in SQLite and in the allocator, so the simulator links static builds of both. Debian's

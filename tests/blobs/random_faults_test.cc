@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 // One run with one seed, on a cluster of three to five nodes.
 class RandomBlobRun {
  public:
-  explicit RandomBlobRun(std::uint64_t seed) : cluster_(3 + seed % 3, seed) {
+  explicit RandomBlobRun(std::uint64_t seed) : cluster_(static_cast<std::uint32_t>(3 + seed % 3), seed) {
     cluster_.fault_percent = rng_.below(30);
     for (std::size_t i = 1; i <= 6; ++i) {
       blobs_.push_back(make_blob(std::to_string(seed) + std::string(200 * i, 'x')));

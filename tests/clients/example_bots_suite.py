@@ -124,6 +124,8 @@ class ExampleBots(IntegrationTest):
                 json.loads((ROOT / folder / "package.json").read_text()) for folder in ("examples/typescript", "web")
             )
         )
+        # The web app installs the compiler under an alias, for the reason given in docs/web.md.
+        tested["typescript"] = tested["@typescript/native"].removeprefix("npm:typescript@")
         self.assertEqual(example, {name: tested[name] for name in example})
 
 

@@ -15,7 +15,7 @@ ROOT = Path(__file__).resolve().parents[2]
 
 PROJECT_FILES = {
     "CMakeLists.txt": """
-        cmake_minimum_required(VERSION 3.25)
+        cmake_minimum_required(VERSION 4.4)
         project(tiny LANGUAGES CXX)
         add_library(parley_options INTERFACE)
         add_library(fmt::fmt INTERFACE IMPORTED)

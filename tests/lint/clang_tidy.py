@@ -40,7 +40,7 @@ def concatenate(files: list[Path]) -> str:
 
 def findings(*arguments: str | Path) -> str:
     """Runs clang-tidy. Returns its output if it failed, or else ""."""
-    done = subprocess.run(["clang-tidy-19", "--quiet", *arguments], capture_output=True, text=True)
+    done = subprocess.run(["clang-tidy-22", "--quiet", *arguments], capture_output=True, text=True)
     return f"{done.stdout}{done.stderr}clang-tidy exited with {done.returncode}\n" if done.returncode else ""
 
 

@@ -14,7 +14,7 @@ class ClangTidyCache:
     def __init__(self, repository: Path) -> None:
         self._repository = repository
         self._folder = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "parley/clang-tidy"
-        version = subprocess.run(["clang-tidy-19", "--version"], capture_output=True, check=True).stdout
+        version = subprocess.run(["clang-tidy-22", "--version"], capture_output=True, check=True).stdout
         self._tool = version + Path(__file__).with_name("clang_tidy.py").read_bytes()
 
     def key(self, file: Path, flags: tuple[str, ...]) -> str | None:
@@ -27,7 +27,7 @@ class ClangTidyCache:
         # Unlike plain -E, -frewrite-includes keeps comments and macros, which affect clang-tidy's findings.
         # clang-tidy defines __clang_analyzer__, which can change the headers that a file includes.
         source = subprocess.run(
-            ["clang++-19", *flags, "-D__clang_analyzer__", "-E", "-frewrite-includes", file], capture_output=True
+            ["clang++-22", *flags, "-D__clang_analyzer__", "-E", "-frewrite-includes", file], capture_output=True
         )
         if source.returncode != 0:
             return None

@@ -24,8 +24,8 @@ class ClangTidyCacheTest(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
         # This wrapper logs the arguments of each run of clang-tidy.
-        wrapper = self.folder / "clang-tidy-19"
-        wrapper.write_text(f'#!/bin/sh\necho "$*" >>"$0.log"\nexec "{shutil.which("clang-tidy-19")}" "$@"\n')
+        wrapper = self.folder / "clang-tidy-22"
+        wrapper.write_text(f'#!/bin/sh\necho "$*" >>"$0.log"\nexec "{shutil.which("clang-tidy-22")}" "$@"\n')
         wrapper.chmod(0o755)
         self.clone = self.create_clone("first")
         self.assertEqual(self.lint(self.clone).returncode, 0)
@@ -38,7 +38,7 @@ class ClangTidyCacheTest(unittest.TestCase):
         command = {
             "directory": str(clone),
             "file": f"{clone}/main.cc",
-            "command": f"clang++-19 -std=c++23 -I{clone} -o main.o -c {clone}/main.cc",
+            "command": f"clang++-22 -std=c++23 -I{clone} -o main.o -c {clone}/main.cc",
         }
         (clone / "compile_commands.json").write_text(json.dumps([command]))
         return clone
@@ -60,7 +60,7 @@ class ClangTidyCacheTest(unittest.TestCase):
 
     def test_another_clone_skips_a_file_that_has_passed(self):
         self.assertEqual(self.lint(self.create_clone("second")).returncode, 0)
-        self.assertEqual((self.folder / "clang-tidy-19.log").read_text().count("main.cc"), 1)
+        self.assertEqual((self.folder / "clang-tidy-22.log").read_text().count("main.cc"), 1)
 
     def test_a_changed_file_fails_every_time(self):
         self.edit("main.cc", "#ifdef", "#ifndef")
@@ -78,9 +78,9 @@ class ClangTidyCacheTest(unittest.TestCase):
     def test_a_file_that_is_corrected_during_the_check_still_fails_without_the_correction(self):
         self.edit("main.cc", "#ifdef", "#ifndef")
         correction = 'case "$*" in *main.cc*) sed -i s/ifndef/ifdef/ main.cc;; esac\n'
-        self.edit("../clang-tidy-19", "exec ", correction + "exec ")
+        self.edit("../clang-tidy-22", "exec ", correction + "exec ")
         self.assertEqual(self.lint(self.clone).returncode, 0)
-        self.edit("../clang-tidy-19", correction, "")
+        self.edit("../clang-tidy-22", correction, "")
         self.edit("main.cc", "#ifdef", "#ifndef")
         self.assert_finding("modernize-use-nullptr")
 

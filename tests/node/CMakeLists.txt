@@ -5,7 +5,7 @@ parley_library(node_test_cluster
     support/stalling_disk.cc
     support/test_cluster.cc
     support/write_load.cc
-  DEPENDS parley_node GTest::gtest SQLite::SQLite3)
+  DEPENDS parley_node GTest::gtest SQLite3::SQLite3)
 target_include_directories(node_test_cluster PUBLIC ${PROJECT_SOURCE_DIR})
 
 parley_test(node_unit_test

@@ -25,7 +25,7 @@ parley_test(service_test
     typing_test.cc
     uploads_test.cc
     watch_test.cc
-  DEPENDS parley_test_service parley_test_mutator SQLiteCpp SQLite::SQLite3 PkgConfig::sodium)
+  DEPENDS parley_test_service parley_test_mutator SQLiteCpp SQLite3::SQLite3 PkgConfig::sodium)
 parley_test(service_cluster_test
   SOURCES cluster_test.cc
-  DEPENDS parley_test_service node_test_cluster SQLiteCpp SQLite::SQLite3)
+  DEPENDS parley_test_service node_test_cluster SQLiteCpp SQLite3::SQLite3)

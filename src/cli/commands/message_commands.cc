@@ -63,7 +63,7 @@ std::expected<std::uint64_t, ExitCode> resolve_room_id(CliContext& context, cons
 // because the user probably did not mean to send the option as text.
 void warn_about_option_in_text(const std::vector<std::string>& words) {
   if (words.size() > 2) {
-    const std::string& option = words.rbegin()[1];
+    const std::string& option = words[words.size() - 2];
     if (option == "--file" || option == "--thread" || option == "--reply-to") {
       print_diagnostic(fmt::format(
           "{0} was sent as part of the text; to use it as an option, put {0} before the text", option));

@@ -26,18 +26,15 @@ constexpr std::size_t kKeptHooks = 256;
 
 // Writes the newest deliveries to `out`, followed by the newest failure if that is not among them.
 void add_newest_deliveries(std::vector<v1::Delivery> deliveries, v1::ListDeliveriesResponse& out) {
-  // The multimap keeps the order of deliveries with the same time. std::stable_sort would make Clang 19
-  // report a deprecated call inside libstdc++ 12.
-  std::multimap<std::pair<std::int64_t, std::int32_t>, v1::Delivery*, std::greater<>> newest_first;
-  for (v1::Delivery& delivery : deliveries) {
-    newest_first.emplace(std::pair(delivery.at().seconds(), delivery.at().nanos()), &delivery);
-  }
+  std::ranges::stable_sort(deliveries, std::greater(), [](const v1::Delivery& delivery) {
+    return std::pair(delivery.at().seconds(), delivery.at().nanos());
+  });
   bool has_failure = false;
   std::size_t rank = 0;
-  for (const auto& [time, delivery] : newest_first) {
-    const bool is_failure = !delivery->succeeded();
+  for (v1::Delivery& delivery : deliveries) {
+    const bool is_failure = !delivery.succeeded();
     if (rank++ < kKeptAttempts || (is_failure && !has_failure)) {
-      *out.add_deliveries() = std::move(*delivery);
+      *out.add_deliveries() = std::move(delivery);
       has_failure = has_failure || is_failure;
     }
   }

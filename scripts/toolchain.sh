@@ -1,0 +1,63 @@
+# shellcheck shell=bash
+# The tools that Parley needs in newer versions than Debian 12 has: GCC, CMake and Node.js.
+#
+# A tool on the PATH is used if it is new enough. Otherwise, if micromamba is installed, the tool is installed from
+# conda-forge into build/toolchain.
+
+GCC_VERSION=16 CMAKE_VERSION=4.4 NODE_VERSION=26
+TOOLCHAIN=$REPO_ROOT/build/toolchain
+PATH=$TOOLCHAIN/bin:$PATH
+
+# has_version MINIMUM COMMAND…: succeeds if the first version number that the command prints is at least MINIMUM.
+has_version() {
+  local output
+  output=$("${@:2}" 2>/dev/null) && [[ $output =~ [0-9]+(\.[0-9]+)* ]] &&
+    printf '%s\n' "$1" "${BASH_REMATCH[0]}" | sort --version-sort --check=quiet
+}
+
+# install_from_conda_forge NAME ARGUMENT…: installs packages into build/toolchain/NAME. Each tool has a folder of its
+# own, so that the libraries that come with CMake and Node.js stay out of the compiler's search path.
+install_from_conda_forge() {
+  heading "installing $1 from conda-forge"
+  mkdir -p "$TOOLCHAIN/bin"
+  micromamba create --quiet --yes --prefix "$TOOLCHAIN/$1" --override-channels --channel conda-forge "${@:2}" ||
+    die "micromamba could not install $1"
+}
+
+# The compiler must use Debian's headers and libraries, because Parley links with Debian's packages. The function
+# therefore installs GCC without conda-forge's own system libraries, and wraps g++ in a script that passes --sysroot.
+install_gcc() {
+  local platform=linux-${HOSTTYPE/x86_64/64} package packages=()
+  for package in {gcc_impl,gxx_impl,libgcc-devel,libstdcxx-devel}_"$platform" libgcc libstdcxx; do
+    packages+=("$package=$GCC_VERSION")
+  done
+  install_from_conda_forge gcc --no-deps "${packages[@]}" {binutils_impl,ld_impl}_"$platform"
+  printf '#!/usr/bin/env bash\nexec %q --sysroot=/ "$@"\n' "$TOOLCHAIN/gcc/bin/$HOSTTYPE-conda-linux-gnu-g++" \
+    >"$TOOLCHAIN/bin/g++"
+  chmod +x "$TOOLCHAIN/bin/g++"
+}
+
+install_cmake() {
+  install_from_conda_forge cmake "cmake>=$CMAKE_VERSION"
+  ln -sf ../cmake/bin/{cmake,cpack,ctest} "$TOOLCHAIN/bin"
+}
+
+install_node() {
+  install_from_conda_forge node "nodejs=$NODE_VERSION"
+  ln -sf ../node/bin/{node,npm,npx} "$TOOLCHAIN/bin"
+}
+
+require_toolchain() {
+  local tool
+  local -A missing=()
+  has_version "$GCC_VERSION" g++ -dumpversion || missing[gcc]=" GCC $GCC_VERSION (g++),"
+  has_version "$CMAKE_VERSION" cmake --version || missing[cmake]=" CMake $CMAKE_VERSION,"
+  has_version "$NODE_VERSION" node --version || missing[node]=" Node.js $NODE_VERSION,"
+  ((${#missing[@]} > 0)) || return 0
+  command -v micromamba >/dev/null ||
+    die "Parley needs${missing[gcc]:-}${missing[cmake]:-}${missing[node]:-} or newer, and Debian 12 has only older" \
+      "versions. Put these tools on the PATH, or install micromamba, with which this command can fetch them."
+  install_missing_packages certificates
+  for tool in "${!missing[@]}"; do "install_$tool"; done
+  hash -r
+}
