@@ -71,7 +71,7 @@ TEST(Failover, ElectionOnSlowDisksIsNotCutShort) {
 // leader detects this at the next SQLite commit, and answers clients until then.
 TEST(Failover, LeaderWithStalledOrFullDiskHandsOver) {
   for (const std::uint32_t nodes : {3U, 5U}) {
-    for (const auto [fault, limit] :
+    for (const auto& [fault, limit] :
          {std::pair(LeaderFault::disk_hangs, kElectionTimeout),
           std::pair(LeaderFault::state_disk_full, kCommitDelay + Duration(150'000))}) {
       Duration longest{0};

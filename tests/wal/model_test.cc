@@ -135,8 +135,9 @@ class RandomLogRun {
       }
       for (std::uint64_t more = random_() % 4; more > 0; --more, ++next) {
         const std::size_t size = one_in(20) ? random_() % 9000 : random_() % 400;
-        batch.entries.push_back(one_in(12) ? configuration_entry(next, term_, 1 + next % 5)
-                                           : entry(next, term_, std::string(size, 'x')));
+        batch.entries.push_back(
+            one_in(12) ? configuration_entry(next, term_, static_cast<std::uint32_t>(1 + next % 5))
+                       : entry(next, term_, std::string(size, 'x')));
       }
       with_pending_step_.apply(batch);
     }

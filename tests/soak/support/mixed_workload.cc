@@ -52,7 +52,8 @@ class MixedWorkload::Device {
  private:
   void run_operation() {
     const OperationMix& mix = workload_.options_.mix;
-    peer_ = (user_ + 1 + below(workload_.options_.users - 1)) % workload_.options_.users;
+    peer_ =
+        static_cast<UserNumber>((user_ + 1 + below(workload_.options_.users - 1)) % workload_.options_.users);
     auto drawn = static_cast<std::int64_t>(below(100));
     const auto is_drawn = [&drawn](std::uint32_t percent) { return (drawn -= percent) < 0; };
     operation_ = {.user = user_, .began = steady_clock::now()};
