@@ -9,12 +9,21 @@ add_custom_command(
   DEPENDS parley parleyd man_pages_and_completions.py
   COMMENT "Writing man pages and completions"
   VERBATIM)
-add_custom_target(parley_installed ALL DEPENDS ${generated}/man/man1/parley.1.gz)
 
 # The programs need a newer C++ library than Debian 12 has, so a private copy of the compiler's library is installed
 # with them. Debian's C++ libraries, such as gRPC, then use that copy too, because it is backward compatible.
-install(FILES ${parley_cxx_library} DESTINATION lib/parley RENAME libstdc++.so.6 COMPONENT programs)
+set(stripped_cxx_library ${CMAKE_CURRENT_BINARY_DIR}/libstdc++.so.6)
+add_custom_command(
+  OUTPUT ${stripped_cxx_library}
+  COMMAND ${CMAKE_STRIP} --strip-unneeded -o ${stripped_cxx_library} ${parley_cxx_library}
+  DEPENDS ${parley_cxx_library}
+  COMMENT "Copying the C++ library without its debug information"
+  VERBATIM)
 set_target_properties(parley parleyd PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/parley")
+
+add_custom_target(parley_installed ALL DEPENDS ${generated}/man/man1/parley.1.gz ${stripped_cxx_library})
+
+install(FILES ${stripped_cxx_library} DESTINATION lib/parley COMPONENT programs)
 install(TARGETS parley parleyd COMPONENT programs)
 install(DIRECTORY ${generated}/ TYPE DATA COMPONENT programs)
 install(DIRECTORY monitoring/ DESTINATION ${CMAKE_INSTALL_DATADIR}/parley COMPONENT programs)

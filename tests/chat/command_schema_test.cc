@@ -33,8 +33,9 @@ std::string name_in_proto(const std::string& name) {
 }
 
 // Extracts "session" from a function signature that ends with "[Member = &parley::chat::LogIn::session]".
+// GCC may append a semicolon and the meanings of type aliases inside those brackets.
 std::string template_argument_name(std::string_view signature) {
-  signature = signature.substr(0, signature.rfind(']'));
+  signature = signature.substr(0, signature.find_first_of(";]"));
   return std::string(signature.substr(signature.find_last_of(": ") + 1));
 }
 template <class T>

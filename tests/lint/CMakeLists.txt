@@ -14,6 +14,7 @@ if(PARLEY_SANITIZER STREQUAL "")
   parley_lint_test(retired_terms_test retired_terms.py)
   parley_register_test(failed_tests_test COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/failed_tests_test.py)
   parley_register_test(test_selection_test COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/test_selection_test.py)
+  parley_register_test(toolchain_test COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/toolchain_test.py)
 endif()
 
 # These tests fail if a generated page in docs/reference is out of date.

@@ -17,12 +17,19 @@ ZSH_STUBS = '_describe() { print -l -- ${offers%%:*} | grep -e "^$PREFIX" }; _fi
 
 
 class Package(ProgramTest):
+    def check_programs_use_packaged_cxx_library(self) -> None:
+        """Running the programs is not enough, because this machine may have a library that a bare Debian 12 lacks."""
+        for program in ("parley", "parleyd"):
+            (library,) = re.findall(r"libstdc\+\+\.so\.6 => (\S+)", self.command("ldd", f"root/usr/bin/{program}"))
+            self.assertTrue(os.path.samefile(self.folder / library, self.folder / "root/usr/lib/parley/libstdc++.so.6"))
+
     def test_package_has_its_files_and_its_node_notifies_systemd(self) -> None:
         package = self.build_package()
         self.assertRegex(
             self.command("dpkg-deb", "--field", package, "Depends"), "adduser, ca-certificates, tzdata.*libssl3"
         )
         self.command("dpkg-deb", "--raw-extract", package, "root")
+        self.check_programs_use_packaged_cxx_library()
         version = self.command("root/usr/bin/parleyd", "--version").split()[1]
         self.assertEqual(self.command("dpkg-deb", "--field", package, "Version").strip(), version)
         (self.folder / "changelog").write_bytes(
