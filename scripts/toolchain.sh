@@ -32,6 +32,8 @@ install_gcc() {
     packages+=("$package=$GCC_VERSION")
   done
   install_from_conda_forge gcc --no-deps "${packages[@]}" {binutils_impl,ld_impl}_"$platform"
+  # This file of options would put the path of build/toolchain into every program, even into those of the package.
+  rm "$TOOLCHAIN"/gcc/lib/gcc/*/*/specs
   printf '#!/usr/bin/env bash\nexec %q --sysroot=/ "$@"\n' "$TOOLCHAIN/gcc/bin/$HOSTTYPE-conda-linux-gnu-g++" \
     >"$TOOLCHAIN/bin/g++"
   chmod +x "$TOOLCHAIN/bin/g++"
