@@ -18,7 +18,7 @@ option(PARLEY_PRECOMPILE_HEADERS "Use precompiled headers (needs Ninja and ccach
 
 # The programs need the compiler's own C++ library, which is newer than the one that Debian 12 installs.
 separate_arguments(compiler_flags UNIX_COMMAND "${CMAKE_CXX_FLAGS}")
-execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${compiler_flags} -print-file-name=libstdc++.so.6
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${compiler_flags} -print-file-name=libstdc++.so
   OUTPUT_VARIABLE parley_cxx_library OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 file(REAL_PATH "${parley_cxx_library}" parley_cxx_library)
 cmake_path(GET parley_cxx_library PARENT_PATH CMAKE_BUILD_RPATH)
