@@ -89,6 +89,8 @@ endif()
 if(BUILD_TESTING)
   find_package(GTest REQUIRED)
   find_package(rapidcheck REQUIRED)
+  # Debian's RapidCheck uses the deprecated std::aligned_storage, which Clang reports even in a system header.
+  target_compile_options(rapidcheck INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)
   find_package(benchmark REQUIRED)
   parley_add_folders(bench/CMakeLists.txt)
   # By default, tests are not optimized. They mostly wait, and optimizing them took a third of the build time.
