@@ -196,7 +196,8 @@ release_commit() {
     die "unknown release or commit '${listed:-$1}'; see docs/releases.md"
 }
 # The older releases compile with Clang 19 and Debian's C++ library. Clang might otherwise choose a newer GCC's library.
-old_release_flags=-DCMAKE_CXX_FLAGS=--gcc-install-dir=/usr/lib/gcc/$HOSTTYPE-linux-gnu/12
+# -Wno-author hides CMake's warnings about the deprecated names that those releases use.
+old_release_options=(-Wno-author "-DCMAKE_CXX_FLAGS=--gcc-install-dir=/usr/lib/gcc/$HOSTTYPE-linux-gnu/12")
 
 # build_release COMMIT: builds the parleyd of an older release in build/released/COMMIT, unless it is there already.
 build_release() {
@@ -206,7 +207,7 @@ build_release() {
     heading "building the release $1"
     mkdir -p "$folder"
     git archive "$1" | tar -x -C "$folder"
-    (cd "$folder" && cmake --preset release "$old_release_flags" >/dev/null)
+    (cd "$folder" && cmake --preset release "${old_release_options[@]}" >/dev/null)
     ninja -C "$folder/build/release" -j "$CPU_COUNT" parleyd
   fi
 }
@@ -235,7 +236,7 @@ build_replay_program() (
   echo "parley_program(replay_log SOURCES \"$REPO_ROOT/tests/chat/replay/replay_log.cc\" DEPENDS parley_chat)" \
     >src/replay/CMakeLists.txt
   cmake --preset release -DCMAKE_CXX_FLAGS_PARLEY=-O0 -DBUILD_TESTING=OFF -DPARLEY_PRECOMPILE_HEADERS=OFF \
-    "$old_release_flags" --no-warn-unused-cli >/dev/null
+    "${old_release_options[@]}" --no-warn-unused-cli >/dev/null
   ninja -C build/release -j "$CPU_COUNT" replay_log
 )
 # Replays the logs that state_hashes.txt and hash_sums.txt list with each earlier release, and compares each result
