@@ -16,13 +16,6 @@ set(CMAKE_LINK_DEPENDS_NO_SHARED ON)
 option(BUILD_TESTING "Also build the tests and benchmarks" ON)
 option(PARLEY_PRECOMPILE_HEADERS "Use precompiled headers (needs Ninja and ccache)" OFF)
 
-# The programs need the compiler's own C++ library, which is newer than the one that Debian 12 installs.
-separate_arguments(compiler_flags UNIX_COMMAND "${CMAKE_CXX_FLAGS}")
-execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${compiler_flags} -print-file-name=libstdc++.so
-  OUTPUT_VARIABLE parley_cxx_library OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-file(REAL_PATH "${parley_cxx_library}" parley_cxx_library)
-cmake_path(GET parley_cxx_library PARENT_PATH CMAKE_BUILD_RPATH)
-
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(fmt REQUIRED)
@@ -34,7 +27,8 @@ find_package(OpenSSL 3 REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(SQLite3 REQUIRED)
 find_package(SQLiteCpp REQUIRED)
-# Debian's SQLiteCpp uses uint32_t without including <cstdint>. The precompiled headers include that file anyway.
+# Debian's SQLiteCpp uses uint32_t without including <cstdint>. The precompiled headers include that file anyway, and
+# GCC cannot use them after another -include.
 if(NOT PARLEY_PRECOMPILE_HEADERS)
   target_compile_options(SQLiteCpp INTERFACE "SHELL:-include cstdint")
 endif()

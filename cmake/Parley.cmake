@@ -14,14 +14,24 @@ set(PARLEY_SANITIZER "" CACHE STRING "The sanitizer: address, thread, or empty f
 # This is not PROJECT_SOURCE_DIR, because src/raft can also be built as a project of its own.
 cmake_path(GET CMAKE_CURRENT_LIST_DIR PARENT_PATH parley_root)
 
+# The programs need the compiler's own C++ library, which is newer than the one that Debian 12 installs. Find that
+# library, and add its folder to the RPATH.
+if(PROJECT_IS_TOP_LEVEL)
+  separate_arguments(compiler_flags UNIX_COMMAND "${CMAKE_CXX_FLAGS}")
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${compiler_flags} -print-file-name=libstdc++.so
+    OUTPUT_VARIABLE parley_cxx_library OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  file(REAL_PATH "${parley_cxx_library}" parley_cxx_library)
+  cmake_path(GET parley_cxx_library PARENT_PATH CMAKE_BUILD_RPATH)
+endif()
+
 # The compiler options for Parley's own code. Third-party headers are included as SYSTEM, so they cause no warnings.
 add_library(parley_options INTERFACE)
 target_include_directories(parley_options INTERFACE ${parley_root}/src)
 target_compile_definitions(parley_options INTERFACE _GLIBCXX_ASSERTIONS)
 # CMAKE_CXX_STANDARD does not reach a project that uses src/raft as a library, but the headers need C++23 there too.
 target_compile_features(parley_options INTERFACE cxx_std_23)
-# The warnings are not imposed on projects that use src/raft as a library.
-if(PROJECT_IS_TOP_LEVEL)
+# The warnings are not imposed on projects that use src/raft as a library, or on the older GCC that they may use.
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 16)
   target_compile_options(parley_options INTERFACE
     -Werror -Wall -Wextra -Wpedantic -Wconversion -Wnon-virtual-dtor -Wold-style-cast
     -Woverloaded-virtual -Wimplicit-fallthrough -Wcast-align -Wcast-qual -Wunused -Wdouble-promotion -Wformat=2
@@ -31,12 +41,12 @@ if(PROJECT_IS_TOP_LEVEL)
     # Debian's Abseil includes <ciso646>, which has a #warning since C++20.
     -Wno-cpp)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    # GCC either lacks these warnings, or reports correct code with them. The linter applies them to every file.
+    # GCC either lacks these warnings, or reports correct code with them. clang-tidy and Clang's builds report them.
     target_compile_options(parley_options INTERFACE -Wshadow -Wsign-conversion -Wnull-dereference
       -Wrange-loop-analysis -Wunreachable-code -Wno-missing-designated-field-initializers)
   else()
     target_compile_options(parley_options INTERFACE
-      # In a unity build, GCC takes the source files for headers, and objects to their anonymous namespaces.
+      # A unity build includes the source files, so GCC treats them as headers and warns about anonymous namespaces.
       -Wno-subobject-linkage
       # The optimizer reports the unused storage of an empty std::optional or std::expected as uninitialized.
       -Wno-maybe-uninitialized)

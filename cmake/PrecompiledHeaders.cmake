@@ -4,8 +4,8 @@
 # CMake's target_precompile_headers is not used, because its files contain absolute paths and modification times, so
 # clones could not share the compiler cache. Here, clones share the precompiled headers and the object files:
 #
-# - A precompiled header has no modification times, and its paths are relative to the build folder. It is therefore
-#   valid in every clone, and ccache can store it (see compile_header.sh).
+# - A precompiled header is valid in every clone, so ccache can store it (see compile_header.sh). Clang needs options
+#   for that, which leave out modification times and make the paths relative to the build folder.
 # - ccache does not notice that a source file uses a precompiled header. GCC finds that header through an include
 #   folder, and Clang through options of the form -Xclang=…, which ccache passes on without interpreting them. Both
 #   preprocessors read the header's source instead, so the cache key covers the same text as without precompiling.

@@ -12,16 +12,24 @@ add_custom_command(
 
 # The programs need a newer C++ library than Debian 12 has, so a private copy of the compiler's library is installed
 # with them. Debian's C++ libraries, such as gRPC, then use that copy too, because it is backward compatible.
-set(stripped_cxx_library ${CMAKE_CURRENT_BINARY_DIR}/libstdc++.so.6)
+set(stripped_cxx_library ${PROJECT_BINARY_DIR}/lib/parley/libstdc++.so.6)
 add_custom_command(
   OUTPUT ${stripped_cxx_library}
+  COMMAND ${CMAKE_COMMAND} -E make_directory ${PROJECT_BINARY_DIR}/lib/parley
   COMMAND ${CMAKE_STRIP} --strip-unneeded -o ${stripped_cxx_library} ${parley_cxx_library}
   DEPENDS ${parley_cxx_library}
   COMMENT "Copying the C++ library without its debug information"
   VERBATIM)
-set_target_properties(parley parleyd PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/parley")
+add_custom_target(parley_cxx_library DEPENDS ${stripped_cxx_library})
+foreach(program parley parleyd)
+  add_dependencies(${program} parley_cxx_library)
+  # The first folder applies after installation, and the second in the build folder. If the built program had a
+  # different RPATH, CMake would pad it with empty entries, which make the program search the current directory.
+  set_target_properties(${program} PROPERTIES
+    BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH "$ORIGIN/../lib/parley;$ORIGIN/lib/parley")
+endforeach()
 
-add_custom_target(parley_installed ALL DEPENDS ${generated}/man/man1/parley.1.gz ${stripped_cxx_library})
+add_custom_target(parley_installed ALL DEPENDS ${generated}/man/man1/parley.1.gz)
 
 install(FILES ${stripped_cxx_library} DESTINATION lib/parley COMPONENT programs)
 install(TARGETS parley parleyd COMPONENT programs)

@@ -10,14 +10,15 @@ build_targets() (
   # Only one build may use a folder at a time. `./dev test --all`, for example, builds the asan preset both in the
   # background and in the foreground.
   exec 9>"build/$preset/lock" && flock 9
-  if [[ ! -f build/$preset/build.ninja || CMakePresets.json -nt build/$preset/configure.log ]]; then
+  local log=build/$preset/configure.log
+  if [[ ! -f build/$preset/build.ninja || CMakePresets.json -nt $log || cmake/ClangToolchain.cmake -nt $log ]]; then
     echo "configuring build/$preset"
     # configure.log is replaced only if CMake succeeds. After a failure, the condition above therefore still holds, and
     # the next build runs CMake again.
     # --fresh discards CMake's cache. Otherwise CMake would ignore a changed toolchain file, and would forget the
     # preset's other settings if the compiler had changed.
     cmake --fresh --preset "$preset" >"build/$preset/configure.new" 2>&1 || { cat "build/$preset/configure.new"; return 1; }
-    mv "build/$preset/configure.new" "build/$preset/configure.log"
+    mv "build/$preset/configure.new" "$log"
   fi
   NINJA_STATUS='[%f/%t %p %es] ' ninja -C "build/$preset" -j "$CPU_COUNT" "$@"
 )
@@ -36,6 +37,7 @@ END
 dev_build() {
   local preset
   if [[ $* == --ahead ]]; then
+    require_packages build
     build_asan_tests
     return
   fi
@@ -99,7 +101,7 @@ help_clean() {
   cat <<'END'
 Usage: ./dev clean
 
-Deletes build/. The data of ./dev run (parley-data) and the compiler cache are kept.
+Deletes build/. The data of ./dev run (parley-data), the compiler cache and the downloaded tools are kept.
 END
 }
 

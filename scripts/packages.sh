@@ -6,6 +6,7 @@
 
 packages_build=(
   git=git python3=python3 ninja-build=ninja ccache=ccache mold=mold pkg-config=pkg-config binutils libc6-dev
+  libjemalloc2
   libgrpc++-dev libprotobuf-dev protobuf-compiler=protoc protobuf-compiler-grpc=grpc_cpp_plugin
   libboost1.81-dev libnghttp2-dev prometheus-cpp-dev libsqlite3-dev libsqlitecpp-dev libsodium-dev libspdlog-dev
   libfmt-dev libtomlplusplus-dev libreadline-dev libutf8proc-dev nlohmann-json3-dev
@@ -15,7 +16,7 @@ packages_build=(
   libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev
 )
 # The presets other than release compile with Clang.
-packages_clang=(clang-22=clang++-22 libclang-rt-22-dev llvm-22=llvm-symbolizer-22 libjemalloc2)
+packages_clang=(clang-22=clang++-22 libclang-rt-22-dev llvm-22=llvm-symbolizer-22)
 packages_certificates=(ca-certificates)
 packages_package=(dpkg-dev=dpkg-shlibdeps file=file)
 packages_test=(

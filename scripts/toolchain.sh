@@ -2,10 +2,11 @@
 # The tools that Parley needs in newer versions than Debian 12 has: GCC, CMake and Node.js.
 #
 # A tool on the PATH is used if it is new enough. Otherwise, if micromamba is installed, the tool is installed from
-# conda-forge into build/toolchain.
+# conda-forge into ~/.cache/parley/toolchain. All clones share that folder, because they can share the compiler cache
+# only if they use the same compiler.
 
 GCC_VERSION=16 CMAKE_VERSION=4.4 NODE_VERSION=26
-TOOLCHAIN=$REPO_ROOT/build/toolchain
+TOOLCHAIN=${XDG_CACHE_HOME:-~/.cache}/parley/toolchain
 PATH=$TOOLCHAIN/bin:$PATH
 
 # has_version MINIMUM COMMAND…: succeeds if the first version number that the command prints is at least MINIMUM.
@@ -15,11 +16,10 @@ has_version() {
     printf '%s\n' "$1" "${BASH_REMATCH[0]}" | sort --version-sort --check=quiet
 }
 
-# install_from_conda_forge NAME ARGUMENT…: installs packages into build/toolchain/NAME. Each tool has a folder of its
+# install_from_conda_forge NAME ARGUMENT…: installs packages into $TOOLCHAIN/NAME. Each tool has a folder of its
 # own, so that the libraries that come with CMake and Node.js stay out of the compiler's search path.
 install_from_conda_forge() {
   heading "installing $1 from conda-forge"
-  mkdir -p "$TOOLCHAIN/bin"
   micromamba create --quiet --yes --prefix "$TOOLCHAIN/$1" --override-channels --channel conda-forge "${@:2}" ||
     die "micromamba could not install $1"
 }
@@ -32,7 +32,7 @@ install_gcc() {
     packages+=("$package=$GCC_VERSION")
   done
   install_from_conda_forge gcc --no-deps "${packages[@]}" {binutils_impl,ld_impl}_"$platform"
-  # This file of options would put the path of build/toolchain into every program, even into those of the package.
+  # conda-forge's specs file would add the toolchain's folder to the RPATH of every program, even in the package.
   rm "$TOOLCHAIN"/gcc/lib/gcc/*/*/specs
   printf '#!/usr/bin/env bash\nexec %q --sysroot=/ "$@"\n' "$TOOLCHAIN/gcc/bin/$HOSTTYPE-conda-linux-gnu-g++" \
     >"$TOOLCHAIN/bin/g++"
@@ -49,17 +49,27 @@ install_node() {
   ln -sf ../node/bin/{node,npm,npx} "$TOOLCHAIN/bin"
 }
 
+has_gcc() { has_version "$GCC_VERSION" g++ -dumpversion; }
+has_cmake() { has_version "$CMAKE_VERSION" cmake --version; }
+has_node() { has_version "$NODE_VERSION" node --version; }
+
+# The lock keeps two commands from installing the same tool at once.
+install_missing_tools() (
+  mkdir -p "$TOOLCHAIN/bin"
+  exec 8>"$TOOLCHAIN/lock" && flock 8
+  for tool in gcc cmake node; do "has_$tool" || "install_$tool"; done
+)
+
 require_toolchain() {
-  local tool
-  local -A missing=()
-  has_version "$GCC_VERSION" g++ -dumpversion || missing[gcc]=" GCC $GCC_VERSION (g++),"
-  has_version "$CMAKE_VERSION" cmake --version || missing[cmake]=" CMake $CMAKE_VERSION,"
-  has_version "$NODE_VERSION" node --version || missing[node]=" Node.js $NODE_VERSION,"
-  ((${#missing[@]} > 0)) || return 0
+  local missing=''
+  has_gcc || missing+=", GCC $GCC_VERSION (g++)"
+  has_cmake || missing+=", CMake $CMAKE_VERSION"
+  has_node || missing+=", Node.js $NODE_VERSION"
+  [[ -n $missing ]] || return 0
   command -v micromamba >/dev/null ||
-    die "Parley needs${missing[gcc]:-}${missing[cmake]:-}${missing[node]:-} or newer, and Debian 12 has only older" \
-      "versions. Put these tools on the PATH, or install micromamba, with which this command can fetch them."
+    die "Parley needs at least these versions, which are not on the PATH:${missing#,}. Debian 12's are too old." \
+      "Install them yourself, or install micromamba and run this command again, which then downloads them."
   install_missing_packages certificates
-  for tool in "${!missing[@]}"; do "install_$tool"; done
+  install_missing_tools
   hash -r
 }

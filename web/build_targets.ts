@@ -1,4 +1,4 @@
-// The browsers for which Vite builds the web app, the lab's page and the scenes of the view tests.
+// The browsers for which Vite builds the web app, the lab's page and the pages of the view tests.
 export const kBuildTargets = {
   target: 'es2022',
   // The first releases that support the CSS function light-dark(), which defines the colors. For older

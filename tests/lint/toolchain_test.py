@@ -19,7 +19,7 @@ CURRENT_TOOLS = {"g++": "echo 16.2.0", "cmake": "echo cmake version 4.4.4", "nod
 def require_toolchain(tools):
     """`tools` maps the name of each program on the PATH to its script. Returns the exit code and the output."""
     with tempfile.TemporaryDirectory() as root:
-        for name in ("nproc", "sort", "mkdir", "ln", "chmod"):
+        for name in ("nproc", "sort", "mkdir", "ln", "chmod", "flock"):
             Path(root, name).symlink_to(shutil.which(name))
         for name, script in tools.items():
             Path(root, name).write_text(f"#!/bin/sh\n{script}\n")
@@ -27,7 +27,7 @@ def require_toolchain(tools):
         done = subprocess.run(
             ["/bin/bash", "-c", REQUIRE_TOOLCHAIN, SCRIPTS],
             cwd=root,
-            env={"PATH": root},
+            env={"PATH": root, "HOME": root},
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
@@ -44,7 +44,7 @@ class Toolchain(unittest.TestCase):
     def test_names_only_the_missing_and_outdated_tools(self):
         code, output = require_toolchain({"g++": "echo 12", "cmake": CURRENT_TOOLS["cmake"]})
         self.assertEqual(code, 2)
-        self.assertIn("Parley needs GCC 16 (g++), Node.js 26, or newer", output)
+        self.assertIn("not on the PATH: GCC 16 (g++), Node.js 26. ", output)
 
     def test_installs_only_the_outdated_tool_with_micromamba(self):
         tools = {**CURRENT_TOOLS, "cmake": "echo cmake version 3.25.1", "micromamba": 'echo "micromamba $*"'}

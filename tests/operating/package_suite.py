@@ -23,6 +23,12 @@ class Package(ProgramTest):
             (library,) = re.findall(r"libstdc\+\+\.so\.6 => (\S+)", self.command("ldd", f"root/usr/bin/{program}"))
             self.assertTrue(os.path.samefile(self.folder / library, self.folder / "root/usr/lib/parley/libstdc++.so.6"))
 
+    def test_built_programs_search_only_their_own_folders_for_libraries(self) -> None:
+        # An empty entry in this list would stand for the current directory.
+        for program in ("parley", "parleyd"):
+            (folders,) = re.findall(r"RUNPATH +(\S+)", self.command("objdump", "--private-headers", BUILD / program))
+            self.assertEqual(folders.split(":"), ["$ORIGIN/../lib/parley", "$ORIGIN/lib/parley"])
+
     def test_package_has_its_files_and_its_node_notifies_systemd(self) -> None:
         package = self.build_package()
         self.assertRegex(

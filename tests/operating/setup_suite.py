@@ -531,6 +531,8 @@ class Setup(ProgramTest):
         # Run copies of the programs, because the node runs as `user`, who may have no access to the build folder.
         parley = shutil.copy(BUILD / "parley", self.folder)
         shutil.copy(BUILD / "parleyd", self.folder)
+        if (BUILD / "lib").exists():  # A sanitized build has no copy of the C++ library.
+            shutil.copytree(BUILD / "lib", self.folder / "lib")
         self.assertNotIn("warning", self.setup_messages(host, *host.domain, "--encrypt-backups", program=parley))
         self.assertEqual(Path(f"/proc/{host.pid()}").stat().st_uid, user)
         owned = [host.folder / name for name in ("backup.key", "backups", "tls", "tls/authority.key", "data/log")]
