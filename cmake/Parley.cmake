@@ -30,7 +30,8 @@ target_include_directories(parley_options INTERFACE ${parley_root}/src)
 target_compile_definitions(parley_options INTERFACE _GLIBCXX_ASSERTIONS)
 # CMAKE_CXX_STANDARD does not reach a project that uses src/raft as a library, but the headers need C++23 there too.
 target_compile_features(parley_options INTERFACE cxx_std_23)
-# The warnings are not imposed on projects that use src/raft as a library, or on the older GCC that they may use.
+# The warnings are not imposed on projects that use src/raft as a library. They are also off for compilers older than
+# version 16, with which src/raft alone can still be built.
 if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 16)
   target_compile_options(parley_options INTERFACE
     -Werror -Wall -Wextra -Wpedantic -Wconversion -Wnon-virtual-dtor -Wold-style-cast

@@ -23,8 +23,9 @@ add_custom_command(
 add_custom_target(parley_cxx_library DEPENDS ${stripped_cxx_library})
 foreach(program parley parleyd)
   add_dependencies(${program} parley_cxx_library)
-  # The first folder applies after installation, and the second in the build folder. If the built program had a
-  # different RPATH, CMake would pad it with empty entries, which make the program search the current directory.
+  # An installed program finds the library through the first RPATH entry, and a program in the build folder through
+  # the second. Both use the same RPATH on purpose. To change an RPATH at installation, CMake pads the built program's
+  # RPATH with empty entries, and those make the program search the current directory for libraries.
   set_target_properties(${program} PROPERTIES
     BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH "$ORIGIN/../lib/parley;$ORIGIN/lib/parley")
 endforeach()

@@ -53,7 +53,7 @@ has_gcc() { has_version "$GCC_VERSION" g++ -dumpversion; }
 has_cmake() { has_version "$CMAKE_VERSION" cmake --version; }
 has_node() { has_version "$NODE_VERSION" node --version; }
 
-# The lock keeps two commands from installing the same tool at once.
+# Installs each tool that is missing or too old. A file lock keeps two runs of ./dev from installing at the same time.
 install_missing_tools() (
   mkdir -p "$TOOLCHAIN/bin"
   exec 8>"$TOOLCHAIN/lock" && flock 8

@@ -33,7 +33,8 @@ std::string name_in_proto(const std::string& name) {
 }
 
 // Extracts "session" from a function signature that ends with "[Member = &parley::chat::LogIn::session]".
-// GCC may append a semicolon and the meanings of type aliases inside those brackets.
+// GCC puts more text before the closing bracket, such as "; std::string = std::basic_string<char>", so the
+// name also ends at a semicolon.
 std::string template_argument_name(std::string_view signature) {
   signature = signature.substr(0, signature.find_first_of(";]"));
   return std::string(signature.substr(signature.find_last_of(": ") + 1));

@@ -204,7 +204,8 @@ export const bodies = (timeline: Timeline): string[] =>
 export const statuses = (timeline: Timeline): ShownMessage['status'][] =>
   timeline.messages.value.map((message) => message.status);
 
-// Returns `value` as an instance of the class `type`, so that a test can call methods that views cannot.
+// Casts `value` to the class `type`, and throws if it is not an instance of that class. The model returns its
+// objects as interfaces, so a test needs this cast to call a method that only the class has.
 export function asInstanceOf<T>(type: new (...args: never[]) => T, value: unknown): T {
   if (!(value instanceof type)) throw new Error(`the value is not an instance of ${type.name}`);
   return value;

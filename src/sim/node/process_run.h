@@ -228,8 +228,9 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   node::PeerAdmission admission_;
   BlobRunner blobs_{*this, *owner_.disk_, owner_.folder_, process_id_};
   node::Applier applier_;
-  // Drawn separately because another argument of `loop_` also draws a random number, and compilers evaluate
-  // arguments in different orders.
+  // The random seed of the Raft core. It is a member so that it is drawn before `loop_` is constructed. The
+  // arguments of that constructor draw another random number, and compilers evaluate arguments in different
+  // orders, so drawing both there would make a simulation depend on the compiler.
   const std::uint64_t core_seed_;
   node::CoreLoop loop_;
 };

@@ -20,15 +20,16 @@ const kSentencePunctuation = '.,;:!?*~';
 
 // Relaxes linkify-it's patterns where they would cut a URL's path short.
 class UrlPatterns extends REBuilder {
-  // Matches the characters that end a path unless another pattern accepts them. By default, these include all
-  // punctuation outside ASCII, which would cut /wiki/L’Aquila in two. findReferences() has already ended the
-  // URL at the punctuation that belongs to the sentence.
+  // Returns the pattern for the characters at which a URL's path may end. linkify-it's default includes all
+  // non-ASCII punctuation, so /wiki/L’Aquila would end at the apostrophe. This pattern leaves that punctuation
+  // out. That is safe because findReferences() has already removed the sentence's punctuation from the URL.
   override get_path_terminator(): RegExp {
     return new RegExp(`${this.src_ZCc}|${this.get_text_separators().source}|[()[\\]{}.,"'?!;-]`);
   }
 
-  // Accepts brackets and quotes whose content is longer or more deeply nested than linkify-it allows, as in a
-  // URL that holds a query for a dashboard. linkify-it expects each alternative to end with "|".
+  // Returns the pattern for further text that a path may contain: a pair of brackets or single quotes, with
+  // content of any length, as in /search?q=(a:(b:(c:1))). linkify-it's own patterns limit the length and the
+  // nesting. linkify-it puts this pattern in front of other alternatives, so the pattern must end with "|".
   override get_path_extra(): RegExp {
     const pair = (open: string, close: string): string =>
       `${this.escapeRE(open)}(?:(?!${this.src_ZCc}|${this.escapeRE(close)}).)+${this.escapeRE(close)}|`;
