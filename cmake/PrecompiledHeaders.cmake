@@ -2,10 +2,11 @@
 # targets are defined.
 #
 # CMake's target_precompile_headers is not used, because its files contain absolute paths and modification times, so
-# clones could not share the compiler cache. Here, clones share the precompiled headers and the object files:
+# clones could not share the compiler cache. Here, clones share the object files:
 #
-# - A precompiled header is valid in every clone, so ccache can store it (see compile_header.sh). Clang needs options
-#   for that, which leave out modification times and make the paths relative to the build folder.
+# - ccache stores the precompiled headers too (see compile_header.sh). GCC's are valid in every clone. Clang's contain
+#   the absolute paths of their source headers, so they are reused only in the same build folder. Clang 22 writes those
+#   paths even with --relocatable-pch.
 # - ccache does not notice that a source file uses a precompiled header. GCC finds that header through an include
 #   folder, and Clang through options of the form -Xclang=…, which ccache passes on without interpreting them. Both
 #   preprocessors read the header's source instead, so the cache key covers the same text as without precompiling.
@@ -66,12 +67,12 @@ function(parley_precompile_header name header options output)
   target_link_libraries(${name}_object PRIVATE parley_options ${parley_${header}_libraries})
   target_include_directories(${name}_object PRIVATE ${PROJECT_SOURCE_DIR})
   target_compile_options(${name}_object PRIVATE -xc++-header -pthread ${options})
+  parley_checking_launcher(launcher ${output})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    # With --relocatable-pch, Clang stores the headers' paths relative to the folder that -isysroot names. On Linux,
-    # -isysroot has no other effect. The folder's path must be absolute, so the option is passed as -Xclang=…, which
-    # ccache does not rewrite.
-    target_compile_options(${name}_object PRIVATE -fpch-instantiate-templates
-      --relocatable-pch -Xclang=-isysroot${PROJECT_BINARY_DIR} "SHELL:-Xclang -fno-pch-timestamp")
+    # Without modification times, a cached header stays valid after its source headers are checked out again.
+    target_compile_options(${name}_object PRIVATE -fpch-instantiate-templates "SHELL:-Xclang -fno-pch-timestamp")
+    # ccache adds the namespace to the cache key, so each build folder gets a precompiled header of its own.
+    list(PREPEND launcher env CCACHE_NAMESPACE=${PROJECT_BINARY_DIR})
   else()
     # GCC finds a precompiled header only under the name of its source with the suffix .gch.
     cmake_path(GET output PARENT_PATH folder)
@@ -81,7 +82,6 @@ function(parley_precompile_header name header options output)
   if(header MATCHES "^server")
     target_compile_definitions(${name}_object PRIVATE BOOST_ASIO_NO_DEPRECATED)
   endif()
-  parley_checking_launcher(launcher ${output})
   set_target_properties(${name}_object PROPERTIES
     UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "${PROJECT_SOURCE_DIR}/cmake/compile_header.sh;${output};${launcher};--")
   # The custom target makes Ninja finish the header before it compiles the sources that use the header. A dependency on
@@ -108,9 +108,7 @@ function(parley_use_header target header)
   add_dependencies(${target} ${name})
   target_compile_options(${target} PRIVATE -pthread)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    # Clang resolves the precompiled header's relative paths against the folder that -isysroot names.
-    target_compile_options(${target} PRIVATE
-      -Xclang=-include-pch -Xclang=${output} "SHELL:-isysroot \"${PROJECT_BINARY_DIR}\"")
+    target_compile_options(${target} PRIVATE -Xclang=-include-pch -Xclang=${output})
   else()
     # Without -Winvalid-pch, GCC would silently read the source of a precompiled header that it cannot use.
     # -fpch-deps lists the headers inside the precompiled header as dependencies of the object file.

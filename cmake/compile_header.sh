@@ -26,7 +26,6 @@ sed -e '1s/^[^:]*://' -e 's/\\$//' "$output.includes" |
 # are therefore added to the key. ccache caches a precompiled header only if CCACHE_SLOPPINESS relaxes two checks.
 # pch_defines is safe because of the checksums, and time_macros is safe because no header uses __DATE__ or __TIME__.
 export CCACHE_EXTRAFILES=$output.checksums CCACHE_SLOPPINESS=pch_defines,time_macros
-export CCACHE_IGNOREOPTIONS='-Xclang=-isysroot*' # This option's folder differs between clones.
 "${launcher[@]}" "$@"
 
 # Set the output's modification time to the time at which this script started. A header that was saved while the script

@@ -3,6 +3,8 @@
 Each test builds a tiny project with Parley's real presets and the scripts in the folder cmake, using a cache of its
 own. The project's program prints two values: one from a precompiled header, and one from a source file of a unity
 build.
+
+The environment variable PARLEY_PRESET names the preset to test: release compiles with GCC, and asan with Clang.
 """
 import os
 import shutil
@@ -12,6 +14,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+PRESET = os.environ["PARLEY_PRESET"]
 
 PROJECT_FILES = {
     "CMakeLists.txt": """
@@ -23,10 +26,13 @@ PROJECT_FILES = {
         include(cmake/PrecompiledHeaders.cmake)
         """,
     "src/tiny/CMakeLists.txt": "add_executable(tiny main.cc)\n",
-    "cmake/precompiled/standard.h": '#include "src/tiny/value.h"\n',
+    "cmake/precompiled/standard.h": '#include "src/tiny/type.h"\n#include "src/tiny/value.h"\n',
+    # main.cc includes type.h again, so it compiles only if the compiler recognizes the file as already precompiled.
+    "src/tiny/type.h": "#pragma once\nstruct DefinedOnce {};\n",
     "src/tiny/value.h": "#define HEADER_VALUE 1\n",
     "src/tiny/main.cc": """
         #include <stdio.h>
+        #include "src/tiny/type.h"
         int main() { printf("header %d, source 1", HEADER_VALUE); }
         """,
 }
@@ -35,13 +41,14 @@ PROJECT_FILES = {
 class Clone:
     def __init__(self, folder, cache):
         self.folder = folder
-        self.environment = {**os.environ, "CCACHE_DIR": str(cache)}
+        self.statistics_log = folder / "ccache_statistics.log"
+        self.environment = {**os.environ, "CCACHE_DIR": str(cache), "CCACHE_STATSLOG": str(self.statistics_log)}
         shutil.copytree(ROOT / "cmake", folder / "cmake")
         shutil.copy(ROOT / "CMakePresets.json", folder)
         for name, text in PROJECT_FILES.items():
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / name).write_text(text)
-        self.run("cmake", "--preset", "release")
+        self.run("cmake", "--preset", PRESET)
 
     def run(self, *command):
         done = subprocess.run(
@@ -56,12 +63,14 @@ class Clone:
         file.write_text(file.read_text().replace(old, new))
 
     def build_and_run(self):
-        self.run("ninja", "-C", "build/release")
-        return self.run("build/release/src/tiny/tiny")
+        self.run("ninja", "-C", f"build/{PRESET}")
+        return self.run(f"build/{PRESET}/src/tiny/tiny")
 
-    def cache_misses(self):
-        counters = dict(line.split("\t") for line in self.run("ccache", "--print-stats").splitlines())
-        return int(counters["cache_miss"])
+    def compiled_files(self):
+        """Returns the names of the files that this clone's builds did not find in the cache."""
+        # ccache's log has a line "# PATH" for each compilation, followed by the names of the counters that it raised.
+        entries = [entry.splitlines() for entry in self.statistics_log.read_text().split("# ")[1:]]
+        return [Path(path).name for path, *counters in entries if "cache_miss" in counters]
 
 
 class CompilerCacheTest(unittest.TestCase):
@@ -71,14 +80,25 @@ class CompilerCacheTest(unittest.TestCase):
     def clone(self, name):
         return Clone(self.folder / name, self.folder / "cache")
 
-    def test_second_clone_compiles_nothing(self):
+    def test_second_clone_compiles_no_source_file(self):
         first = self.clone("first")
         first.build_and_run()
-        self.assertEqual(first.cache_misses(), 2)  # The precompiled header and the source file.
+        self.assertEqual(first.compiled_files(), ["standard.h", "unity_0_cxx.relative.cxx"])
         shutil.rmtree(first.folder)  # The cached files must not refer to the first clone.
         second = self.clone("elsewhere/second")
         self.assertEqual(second.build_and_run(), "header 1, source 1")
-        self.assertEqual(second.cache_misses(), 2)
+        # Clones share GCC's precompiled headers, but not Clang's.
+        self.assertEqual(second.compiled_files(), [] if PRESET == "release" else ["standard.h"])
+
+    def test_second_clone_compiles_a_changed_source_whether_or_not_the_first_clone_exists(self):
+        first = self.clone("first")
+        first.build_and_run()
+        second = self.clone("second")
+        second.edit("src/tiny/main.cc", "source 1", "source 2")
+        self.assertEqual(second.build_and_run(), "header 1, source 2")
+        shutil.rmtree(first.folder)
+        second.edit("src/tiny/main.cc", "source 2", "source 3")
+        self.assertEqual(second.build_and_run(), "header 1, source 3")
 
     def test_changed_macro_and_changed_source_are_compiled_again(self):
         clone = self.clone("clone")
@@ -90,14 +110,15 @@ class CompilerCacheTest(unittest.TestCase):
 
     def test_two_versions_of_a_header_do_not_share_a_cache_entry(self):
         # The original and the edited header differ only in a comment, which ccache leaves out of its key. Without the
-        # checksums from compile_header.sh, the edited header would overwrite the original's cache entry. The second
-        # clone, which has the original header, would then get the wrong precompiled header.
-        first = self.clone("first")
+        # checksums from compile_header.sh, the edited header would overwrite the original's cache entry. A new clone in
+        # the same folder, which has the original header, would then get the wrong precompiled header.
+        first = self.clone("clone")
         first.build_and_run()
         first.edit("src/tiny/value.h", "\n", "  // A comment.\n")
         first.build_and_run()
-        second = self.clone("second")
-        # Change the source file, so that Clang must compile it against the cached precompiled header.
+        shutil.rmtree(first.folder)
+        second = self.clone("clone")
+        # Change the source file, so that it must be compiled against the cached precompiled header.
         second.edit("src/tiny/main.cc", "source 1", "source 2")
         self.assertEqual(second.build_and_run(), "header 1, source 2")
 
