@@ -1,6 +1,6 @@
 // Turns a conversation's messages into the rows of the message list: day separators, the "New messages"
 // divider, join notices, a thread's reply count, and the messages. Consecutive messages form a group if they
-// have the same sender and day, and are at most five minutes apart.
+// have the same sender and day, are at most five minutes apart, and have no other row between them.
 import type { JoinNotice, ShownMessage } from '../../model/contract/messages';
 import { dayLabel, dayNumber } from '../text/time_format';
 
