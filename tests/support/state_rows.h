@@ -8,6 +8,7 @@
 #include <array>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace parley::testing {
@@ -22,6 +23,19 @@ inline constexpr std::array<std::string_view, 6> kChangedDespiteRefusal = {
     "state.hash_position",    // The position that the hash belongs to.
 };
 
+// Returns the indexes of the query's columns, except those in kChangedDespiteRefusal. The query reads
+// `table`.
+inline std::vector<int> columns_unaffected_by_refusals(const std::string& table,
+                                                       const SQLite::Statement& query) {
+  std::vector<int> columns;
+  for (int i = 0; i < query.getColumnCount(); ++i) {
+    if (!std::ranges::contains(kChangedDespiteRefusal, table + "." + query.getColumnName(i))) {
+      columns.push_back(i);
+    }
+  }
+  return columns;
+}
+
 // Returns all rows of the state as sorted text. Leaves out kChangedDespiteRefusal, the stored results, and
 // the rows that record failed logins: the `guess` table and the audit rows with action 7
 // (AuditAction::wrong_password).
@@ -35,15 +49,14 @@ inline std::vector<std::string> rows_unaffected_by_refusals(const SQLite::Databa
   std::vector<std::string> rows;
   for (const auto& table : tables) {
     SQLite::Statement query(state, "SELECT * FROM " + table + (table == "audit" ? " WHERE action != 7" : ""));
+    const std::vector<int> columns = columns_unaffected_by_refusals(table, query);
     while (query.executeStep()) {
       std::string row = table;
-      for (int i = 0; i < query.getColumnCount(); ++i) {
-        const std::string column = table + "." + query.getColumnName(i);
-        if (std::ranges::find(kChangedDespiteRefusal, column) == kChangedDespiteRefusal.end()) {
-          row += "|" + query.getColumn(i).getString();
-        }
+      for (const int column : columns) {
+        row += "|";
+        row += query.getColumn(column).getString();
       }
-      rows.push_back(row);
+      rows.push_back(std::move(row));
     }
   }
   std::ranges::sort(rows);
