@@ -64,6 +64,8 @@ Hostile clients
 Measurements
   bench                     run the microbenchmarks of the log and the state machine
   load [ARGUMENT…]          measure sends per second with 1, 16, 64 and 256 clients, on 3 and on 5 local nodes
+  send_cost [COMMIT [N]]    compare a send's CPU time with that in an older release (default: 0.1.4), in N pairs of
+                            runs (default 20); fail unless it is less than 3% higher
   tls_cost [S]              compare sends with and without TLS, in five pairs of runs of S seconds each (default 5)
   gap [N]                   kill the leader N times under load, then freeze it N times; measure each outage (default 100)
   delete [N]                measure other clients' sends while an account with N messages is deleted (default 1,000,000)
@@ -331,6 +333,12 @@ soak_load() {
   local nodes
   build_targets release parleyd parley_load
   for nodes in 3 5; do build/release/parley_load --nodes "$nodes" --clients 1 16 64 256 "$@"; done
+}
+soak_send_cost() {
+  local commit
+  commit=$(release_commit "${1:-}")
+  build_release "$commit"
+  run_python_soak send_cost "$REPO_ROOT/build/released/$commit/build/release" "${@:2}"
 }
 soak_tls_cost() { run_python_soak tls_cost "$@"; }
 soak_gap() {

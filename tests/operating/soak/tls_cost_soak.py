@@ -6,12 +6,11 @@ Each of five pairs runs `parley bench send` for SECONDS on two new clusters of t
 cluster uses TLS for its clients and between its nodes. The 64 clients are spread over the nodes.
 """
 import argparse
-import json
 import statistics
 import sys
 import unittest
 
-from fixtures import ProgramTest, wait_until
+from send_benchmark import SendBenchmarkTest
 
 PARSER = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 PARSER.add_argument("seconds", type=int, nargs="?", default=5)
@@ -21,33 +20,9 @@ PAIRS = 5
 FIGURES = {"acknowledged_per_s": "sends per second", "cpu_us_per_ack": "CPU per send, µs"}
 
 
-class TlsCostSoak(ProgramTest):
+class TlsCostSoak(SendBenchmarkTest):
     def measure(self, name: str, tls: bool) -> dict[str, float]:
-        cluster = self.cluster(3, name, tls)
-        cluster.start()
-        wait_until(cluster.leader, "all nodes follow one leader")
-        servers = ",".join(f"localhost:{port}" for port in cluster.client.values())
-        authority = ["--authority", cluster.folder / "tls/authority.crt"] if tls else []
-        output = self.parley(
-            "--json",
-            "--servers",
-            servers,
-            *authority,
-            "--timeout",
-            60,
-            "bench",
-            "send",
-            "--seconds",
-            OPTIONS.seconds,
-            "--warmup",
-            1,
-        )
-        # The benchmark ends by deleting its accounts, and the nodes are now deleting those accounts' messages. Kill the
-        # nodes, so that this work does not slow down the next measurement.
-        for node in cluster.ids:
-            cluster.kill_node(node)
-        report = json.loads(output.splitlines()[-1])
-        self.assertEqual(report["errors"], 0)
+        report = self.benchmark_sends(self.cluster(3, name, tls), OPTIONS.seconds)
         return {key: float(report[key]) for key in FIGURES}
 
     def test_cost_of_tls(self) -> None:
