@@ -6,8 +6,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_L
   message(FATAL_ERROR "Parley needs GCC 16 or newer, but ${CMAKE_CXX_COMPILER} is GCC ${CMAKE_CXX_COMPILER_VERSION}.")
 endif()
 
-# Let GCC use about 2 GB before it collects its own garbage. That saves 6 to 12% of the time to compile a large unit,
-# for about 0.3 GB more memory at the peak, and does not change the generated code.
+# GCC first collects garbage when its heap reaches twice this size (in KiB), so at about 2 GB. That saves 6 to 12% of a
+# large translation unit's compile time, for about 0.3 GB more memory at the peak. The generated code stays the same.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   string(APPEND CMAKE_CXX_FLAGS " --param=ggc-min-heapsize=1048576")
 endif()

@@ -69,7 +69,8 @@ function(parley_precompile_header name header options output)
   target_compile_options(${name}_object PRIVATE -xc++-header -pthread ${options})
   parley_checking_launcher(launcher ${output})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    # Without modification times, a cached header stays valid after its source headers are checked out again.
+    # -fno-pch-timestamp leaves out modification times, so that a cached precompiled header stays valid after git has
+    # rewritten its source headers with the same content.
     target_compile_options(${name}_object PRIVATE -fpch-instantiate-templates "SHELL:-Xclang -fno-pch-timestamp")
     # ccache adds the namespace to the cache key, so each build folder gets a precompiled header of its own.
     list(PREPEND launcher env CCACHE_NAMESPACE=${PROJECT_BINARY_DIR})

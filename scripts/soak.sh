@@ -64,8 +64,8 @@ Hostile clients
 Measurements
   bench                     run the microbenchmarks of the log and the state machine
   load [ARGUMENT…]          measure sends per second with 1, 16, 64 and 256 clients, on 3 and on 5 local nodes
-  send_cost [COMMIT [N]]    compare a send's CPU time with that in an older release (default: 0.1.4), in N pairs of
-                            runs (default 20); fail unless it is less than 3% higher
+  send_cost [RELEASE [N]]   compare the CPU time per send with that of a version or commit (default: 0.1.4), in N pairs
+                            of runs (default and minimum 20); pass if the ratio's 95% confidence interval is below 1.03
   tls_cost [S]              compare sends with and without TLS, in five pairs of runs of S seconds each (default 5)
   gap [N]                   kill the leader N times under load, then freeze it N times; measure each outage (default 100)
   delete [N]                measure other clients' sends while an account with N messages is deleted (default 1,000,000)
@@ -197,19 +197,23 @@ release_commit() {
   git rev-parse -q --verify --short "${listed:-${1##*+g}}^{commit}" ||
     die "unknown release or commit '${listed:-$1}'; see docs/releases.md"
 }
-# The older releases compile with Clang 19 and Debian's C++ library. Clang might otherwise choose a newer GCC's library.
+# The options for the older releases that compile with Clang 19. They need Debian's C++ library, and Clang might
+# otherwise choose a newer GCC's library.
 # -Wno-author hides CMake's warnings about the deprecated names that those releases use.
 old_release_options=(-Wno-author "-DCMAKE_CXX_FLAGS=--gcc-install-dir=/usr/lib/gcc/$HOSTTYPE-linux-gnu/12")
 
 # build_release COMMIT: builds the parleyd of an older release in build/released/COMMIT, unless it is there already.
 build_release() {
-  local folder=$REPO_ROOT/build/released/$1
+  local folder=$REPO_ROOT/build/released/$1 options=(-Wno-author)
   if [[ ! -x $folder/build/release/parleyd ]]; then
-    require_packages old_releases
     heading "building the release $1"
     mkdir -p "$folder"
     git archive "$1" | tar -x -C "$folder"
-    (cd "$folder" && cmake --preset release "${old_release_options[@]}" >/dev/null)
+    if grep -qF clang++-19 "$folder/CMakePresets.json"; then
+      require_packages old_releases
+      options=("${old_release_options[@]}")
+    fi
+    (cd "$folder" && cmake --preset release "${options[@]}" >/dev/null)
     ninja -C "$folder/build/release" -j "$CPU_COUNT" parleyd
   fi
 }

@@ -68,7 +68,8 @@ class Clone:
 
     def compiled_files(self):
         """Returns the names of the files that this clone's builds did not find in the cache."""
-        # ccache's log has a line "# PATH" for each compilation, followed by the names of the counters that it raised.
+        # ccache's log has a line "# PATH" for each compilation. The following lines name the statistics counters that
+        # the compilation incremented, such as cache_miss.
         entries = [entry.splitlines() for entry in self.statistics_log.read_text().split("# ")[1:]]
         return [Path(path).name for path, *counters in entries if "cache_miss" in counters]
 

@@ -23,8 +23,8 @@ inline constexpr std::array<std::string_view, 6> kChangedDespiteRefusal = {
     "state.hash_position",    // The position that the hash belongs to.
 };
 
-// Returns the indexes of the query's columns, except those in kChangedDespiteRefusal. The query reads
-// `table`.
+// Returns the indexes of the columns of `query` that are not in kChangedDespiteRefusal. `table` must name the
+// table that `query` reads.
 inline std::vector<int> columns_unaffected_by_refusals(const std::string& table,
                                                        const SQLite::Statement& query) {
   std::vector<int> columns;

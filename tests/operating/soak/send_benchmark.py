@@ -8,8 +8,8 @@ from fixtures import Cluster, ProgramTest, wait_until
 
 class SendBenchmarkTest(ProgramTest):
     def benchmark_sends(self, cluster: Cluster, seconds: int) -> dict[str, Any]:
-        """Starts the cluster, sends from 64 clients that are spread over its nodes, and deletes the cluster. Returns
-        the benchmark's JSON report.
+        """Starts the cluster, and sends from 64 clients that are spread over its nodes. Then kills the nodes and
+        deletes their data folders. Returns the benchmark's JSON report.
         """
         cluster.start()
         wait_until(cluster.leader, "all nodes follow one leader")

@@ -27,16 +27,16 @@ if OPTIONS.pairs < FEWEST_PAIRS:
 
 RUN_S = 2
 ALLOWED_RATIO = 1.03
-# The factor of Student's t-distribution for a 95% interval from FEWEST_PAIRS samples. With more samples, the interval
-# is slightly wider than necessary.
-T_FACTOR = 2.093
+# The critical value of Student's t for a two-sided 95% interval with 19 degrees of freedom (FEWEST_PAIRS - 1). With
+# more pairs, the interval is slightly wider than necessary.
+T_CRITICAL = 2.093
 
 
 def geometric_mean_with_interval(ratios: list[float]) -> tuple[float, float, float]:
     """Returns the geometric mean of the ratios, and the lower and upper end of its 95% confidence interval."""
     logarithms = [math.log(ratio) for ratio in ratios]
     mean = statistics.fmean(logarithms)
-    margin = T_FACTOR * statistics.stdev(logarithms) / math.sqrt(len(ratios))
+    margin = T_CRITICAL * statistics.stdev(logarithms) / math.sqrt(len(ratios))
     return math.exp(mean), math.exp(mean - margin), math.exp(mean + margin)
 
 
@@ -60,8 +60,8 @@ class SendCostSoak(SendBenchmarkTest):
         ratios = [self.measure_pair(number) for number in range(1, OPTIONS.pairs + 1)]
         mean, lower, upper = geometric_mean_with_interval(ratios)
         print(f"CPU per send, relative to the baseline: {mean:.3f} (95% confidence: {lower:.3f} to {upper:.3f})")
-        self.assertLessEqual(lower, ALLOWED_RATIO, "a send costs more than is allowed")
-        self.assertLessEqual(upper, ALLOWED_RATIO, "the interval includes the limit; repeat the test with more pairs")
+        self.assertLessEqual(lower, ALLOWED_RATIO, "a send costs over 3% more CPU time than in the baseline")
+        self.assertLessEqual(upper, ALLOWED_RATIO, "inconclusive: the interval includes 1.03; repeat with more pairs")
 
 
 if __name__ == "__main__":
