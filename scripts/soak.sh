@@ -65,7 +65,7 @@ Measurements
   bench                     run the microbenchmarks of the log and the state machine
   load [ARGUMENT…]          measure sends per second with 1, 16, 64 and 256 clients, on 3 and on 5 local nodes
   send_cost [RELEASE [N]]   compare the CPU time per send with that of a version or commit (default: 0.1.4), in N pairs
-                            of runs (default and minimum 20); pass if the ratio's 95% confidence interval is below 1.03
+                            of runs (default 60, at least 20); pass if the ratio's 95% confidence interval is below 1.03
   tls_cost [S]              compare sends with and without TLS, in five pairs of runs of S seconds each (default 5)
   gap [N]                   kill the leader N times under load, then freeze it N times; measure each outage (default 100)
   delete [N]                measure other clients' sends while an account with N messages is deleted (default 1,000,000)

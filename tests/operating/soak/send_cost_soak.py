@@ -19,7 +19,7 @@ from send_benchmark import SendBenchmarkTest
 
 PARSER = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 PARSER.add_argument("baseline", type=Path)
-PARSER.add_argument("pairs", type=int, nargs="?", default=20)
+PARSER.add_argument("pairs", type=int, nargs="?", default=60)
 OPTIONS = PARSER.parse_args()
 FEWEST_PAIRS = 20
 if OPTIONS.pairs < FEWEST_PAIRS:
