@@ -228,9 +228,10 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
   node::PeerAdmission admission_;
   BlobRunner blobs_{*this, *owner_.disk_, owner_.folder_, process_id_};
   node::Applier applier_;
-  // The random seed of the Raft core. It is a member so that it is drawn before `loop_` is constructed. The
-  // arguments of that constructor draw another random number, and compilers evaluate arguments in different
-  // orders, so drawing both there would make a simulation depend on the compiler.
+  // The seed of the Raft core's random numbers. The constructor of `loop_` takes this seed and a second
+  // random value. If both were drawn in its argument list, the compiler would choose the order of the two
+  // draws, and a simulation would differ between compilers. This member is initialized first, which fixes the
+  // order.
   const std::uint64_t core_seed_;
   node::CoreLoop loop_;
 };
