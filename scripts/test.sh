@@ -15,7 +15,7 @@ asan_suites=(main_suite bad_input_suite random_input_suite)
 
 quick_stages=(
   'install              |  2 | require_packages build test'
-  'build release        | 11 | build_targets release'
+  'build release        | 20 | build_targets release'
   'core process suites  |  2 | test_core_suites'
   'web app unit tests   |  2 | npm_run test                      | web'
   'browser journey      |  2 | test_core_browser_spec            | web'
@@ -26,8 +26,8 @@ quick_stages=(
 # priority (the track "idle"), and the stage "build asan" later finishes that build.
 all_stages=(
   'install              |  2 | require_packages build test clang webkit'
-  'build release        | 11 | build_targets release'
-  'prebuild asan        | 20 | build_asan_tests                  | idle'
+  'build release        | 20 | build_targets release'
+  'prebuild asan        | 30 | build_asan_tests                  | idle'
   'simulator seeds      | 10 | test_simulator_seeds              | idle'
   'core process suites  |  2 | test_core_suites'
   'long process tests   |  3 | test_long_cases'
@@ -39,7 +39,7 @@ all_stages=(
   'webkit               |  2 | test_webkit                       | web'
   'unit and simulation  |  5 | test_labels release unit sim'
   'other process suites | 10 | test_other_suites'
-  'build asan           |  6 | build_asan_tests'
+  'build asan           | 10 | build_asan_tests'
   'asan unit tests      |  4 | test_labels asan unit'
   'asan process suites  |  2 | test_asan_suites'
 )
