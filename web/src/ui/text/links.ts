@@ -15,11 +15,27 @@ const kAllowedSchemes = ['http:', 'https:', 'mailto:'];
 // Hosts that browsers accept and linkify-it does not: names with an underscore, and IPv6 addresses that are
 // directly followed by markup such as "~~".
 const kUnusualHost = /(?<=^https?:\/\/)(?:\[[\da-f:.]{2,45}\]|[a-z\d.-]{1,30}_[\w-]{0,30}[a-z\d])/iu;
+const kLongestUserInfo = 1_000;
+const kMostHostLabels = 127; // The limit of DNS.
 const kMostLinksInWord = 20;
 const kSentencePunctuation = '.,;:!?*~';
 
-// Relaxes linkify-it's patterns where they would cut a URL's path short.
+// Relaxes linkify-it's patterns where they would miss a URL or cut it short.
 class UrlPatterns extends REBuilder {
+  // Returns the pattern for the user name and password before the host. linkify-it's default allows only 50
+  // characters, which is too few for many access tokens.
+  override get_auth(): RegExp {
+    return new RegExp(`(?:(?:(?!${this.src_ZCc}|[@/[\\]()]).){1,${kLongestUserInfo}}@)?`);
+  }
+
+  // Returns the pattern for the host and the port. linkify-it's default allows only 11 labels in a host name.
+  override get_url_host_port(): RegExp {
+    const label = this.get_domain().source;
+    const name = `(?:${label}\\.){0,${kMostHostLabels - 1}}${label}`;
+    const host = `(?:${this.get_ipv6_url_host().source}|${name})`;
+    return new RegExp(host + this.get_port().source + this.get_host_terminator().source);
+  }
+
   // Returns the pattern for the characters at which a URL's path may end. linkify-it's default includes all
   // non-ASCII punctuation, so /wiki/L’Aquila would end at the apostrophe. This pattern leaves that punctuation
   // out. That is safe because findReferences() has already removed the sentence's punctuation from the URL.
