@@ -39,6 +39,7 @@ Faults on real processes
 Operations
   upgrade [VERSION|COMMIT]  upgrade node by node under load (default: from 0.1.4; see docs/releases.md)
   replay                    check that the earlier releases compute the state hashes that tests/chat/replay expects
+  raft_library              build and test the Raft library alone with Clang 19, libstdc++ 12 and CMake 3.25
   backup [N]                back up N messages under load, and restore them (default 1,000,000)
   s3 [MB]                   make, damage and restore scheduled backups of MB of files on SeaweedFS (default 5,000)
   file_store [N]            move N files to SeaweedFS and back while nodes are killed (default 10,000)
@@ -197,10 +198,11 @@ release_commit() {
   git rev-parse -q --verify --short "${listed:-${1##*+g}}^{commit}" ||
     die "unknown release or commit '${listed:-$1}'; see docs/releases.md"
 }
-# The options for the older releases that compile with Clang 19. They need Debian's C++ library, and Clang might
-# otherwise choose a newer GCC's library.
-# -Wno-author hides CMake's warnings about the deprecated names that those releases use.
-old_release_options=(-Wno-author "-DCMAKE_CXX_FLAGS=--gcc-install-dir=/usr/lib/gcc/$HOSTTYPE-linux-gnu/12")
+# This flag makes Clang use Debian's C++ library, libstdc++ 12. Clang might otherwise choose a newer GCC's library.
+debian_cxx_library_flag=--gcc-install-dir=/usr/lib/gcc/$HOSTTYPE-linux-gnu/12
+# The options for the older releases that compile with Clang 19 and libstdc++ 12. -Wno-author hides CMake's warnings
+# about the deprecated names that those releases use.
+old_release_options=(-Wno-author "-DCMAKE_CXX_FLAGS=$debian_cxx_library_flag")
 
 # build_release COMMIT: builds the parleyd of an older release in build/released/COMMIT, unless it is there already.
 build_release() {
@@ -222,6 +224,13 @@ soak_upgrade() {
   commit=$(release_commit "${1:-}")
   build_release "$commit"
   PARLEY_RELEASED=$REPO_ROOT/build/released/$commit/build/release/parleyd run_cxx_soak upgrade 1
+}
+
+# Names /usr/bin/cmake, which is Debian's CMake 3.25, because the first cmake on the PATH is a newer one.
+soak_raft_library() {
+  require_packages build old_releases debian_cmake
+  CXXFLAGS=$debian_cxx_library_flag /usr/bin/cmake -DROOT="$REPO_ROOT" -DFOLDER="$REPO_ROOT/build/raft_oldest_tools" \
+    -DCOMPILER=clang++-19 -P tests/raft/library_test.cmake
 }
 
 # The earlier releases that `./dev soak replay` builds. Each is written as COMMIT:FORMAT, where FORMAT is the newest
