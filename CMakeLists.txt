@@ -32,6 +32,8 @@ find_package(gRPC CONFIG REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(SQLite3 REQUIRED)
+# Debian's SQLiteCpp uses this target's deprecated name, about which CMake would warn.
+set_property(TARGET SQLite::SQLite3 PROPERTY DEPRECATION)
 find_package(SQLiteCpp REQUIRED)
 # Debian's SQLiteCpp uses uint32_t without including <cstdint>. The precompiled headers include that file anyway, and
 # GCC cannot use them after another -include.
