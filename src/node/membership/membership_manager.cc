@@ -389,10 +389,11 @@ void MembershipManager::check_own_eligibility() {
   }
 }
 
-// Returns true if every member's release can read the list of removed members in a configuration. Only
-// release 0.1.1 cannot. That release supports neither a log that is compacted beyond entry 1 nor a state
-// format after the first. So if this node has such a log or such a format, no member runs 0.1.1. Otherwise
-// the result is true only if every other member has sent a Hello with the current protocol.
+// Returns true if every member's release is known or assumed to read the list of removed members in a
+// configuration. Only release 0.1.1 cannot. A state format after the first proves that no member runs 0.1.1.
+// A log that is compacted beyond entry 1 counts too, because compaction begins only once all members are
+// known or assumed to be upgraded (see CoreLoop::may_compact()). Otherwise the result is true only if every
+// other member has sent a Hello with the current protocol.
 bool MembershipManager::all_support_removed_list(const raft::Configuration& members) const {
   return log_.core().compaction().index > raft::Index(1) || state_format_ > chat::StateFormat::v1 ||
          std::ranges::all_of(raft::all_members(members), [this](const raft::Member& member) {
