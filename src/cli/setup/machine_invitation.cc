@@ -96,10 +96,9 @@ base::Result<void> check_no_ca_rotation(const LocalNode& node) {
                    "the cluster's CA is being rotated, and no machine can join until that has finished; wait "
                    "for it with `parley cluster rotate-ca --wait`, and then invite again");
   }
-  // Go on if the node answered that no rotation is in progress. Also go on after the two errors that mean
-  // that the node or another member runs an older release, because such a cluster cannot rotate its CA.
-  if (is_rotating || is_rotating.error().code == base::Code::unimplemented ||
-      is_rotating.error().reason == "UPGRADE_UNFINISHED") {
+  // Go on if the node answered that no rotation is in progress. Also go on after `unimplemented`, which
+  // means that the node runs an older release, because such a cluster cannot rotate its CA.
+  if (is_rotating || is_rotating.error().code == base::Code::unimplemented) {
     return {};
   }
   is_rotating.error().outcome = base::Outcome::refused;
