@@ -95,6 +95,7 @@ class Operations::Parts final : public service::OperationsApi {
                  .data_folder = std::move(settings.data_folder),
                  .certificate_manager = certificate_manager,
                  .accepts_plaintext = settings.accepts_plaintext,
+                 .is_loopback_only = settings.is_loopback_only,
                  .uses_acme = settings.acme.has_value()},
                 [this] { return collect_task_findings(); }) {
     if (settings.acme && certificate_manager) {

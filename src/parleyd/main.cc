@@ -213,6 +213,7 @@ operations::OperationsSettings operations_settings(const Options& options, const
       .version = base::version(),
       .data_folder = options.data_folder,
       .accepts_plaintext = options.accepts_plaintext(),
+      .is_loopback_only = exposed_addresses(options).empty(),
       .outgoing = options.outgoing,
       .acme = options.acme,
       .backups = options.backups,
@@ -283,7 +284,8 @@ std::optional<int> run(const Options& options) {
   }
   const gateway::TlsPolicy tls_policy{.certificate_manager = certificates->certificate_manager(),
                                       .allows_plaintext = options.insecure};
-  const auto metrics = std::make_unique<gateway::Metrics>(base::version());
+  const auto metrics =
+      std::make_unique<gateway::Metrics>(base::version(), exposed_addresses(options).empty());
   const auto files = wal::make_posix_file_system();
   // Bind the ports first, so that a bad address is reported before the node bootstraps or changes its data.
   const auto loop = std::make_shared<gateway::EventLoop>();

@@ -339,7 +339,8 @@ struct Metrics::Families {
   std::vector<Method> methods = std::vector<Method>(service::methods().size());
 };
 
-Metrics::Metrics(const std::string& version) : version_(version), families_(std::make_unique<Families>()) {}
+Metrics::Metrics(const std::string& version, bool is_loopback_only)
+    : version_(version), is_loopback_only_(is_loopback_only), families_(std::make_unique<Families>()) {}
 
 Metrics::~Metrics() = default;
 
@@ -369,6 +370,9 @@ std::string Metrics::render(const node::NodeStatus& status, const service::Servi
                 seconds(std::chrono::system_clock::now().time_since_epoch()));
   samples.gauge("parley_uptime_seconds", "Seconds since this node's process started.",
                 seconds(std::chrono::steady_clock::now() - started_at_));
+  samples.gauge("parley_loopback_only",
+                "1 if this node's client, peer and HTTP ports all listen on loopback addresses.",
+                is_loopback_only_ ? 1 : 0);
   add_node_metrics(samples, status);
   add_peer_and_leader_metrics(samples, status);
   add_load_metrics(samples, load, http);

@@ -35,7 +35,8 @@ struct GatewayStats {
 
 class Metrics {
  public:
-  explicit Metrics(const std::string& version);
+  // `is_loopback_only` says whether the node listens only on loopback addresses.
+  explicit Metrics(const std::string& version, bool is_loopback_only = false);
   ~Metrics();
   Metrics(const Metrics&) = delete;
   Metrics& operator=(const Metrics&) = delete;
@@ -49,6 +50,7 @@ class Metrics {
  private:
   struct Families;
   const std::string version_;
+  const bool is_loopback_only_;
   const std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();
   std::unique_ptr<Families> families_;
 };

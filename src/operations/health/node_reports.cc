@@ -46,7 +46,8 @@ void add_status_to_report(const node::NodeStatus& status, HealthReport& report) 
 // requested. The report contains the time on the node's clock, which the node read between `requested_s` and
 // now. If that time is outside this interval, the error of the node's clock is the distance from that time to
 // the nearer end of the interval.
-std::optional<health::NodeReport> decode_report(const std::string& bytes, double requested_s) {
+std::optional<health::NodeReport> decode_report(const std::string& bytes,
+                                                const health::NodeAddresses& addresses, double requested_s) {
   HealthReport in;
   if (!in.ParseFromString(bytes)) {
     return std::nullopt;
@@ -75,7 +76,7 @@ std::optional<health::NodeReport> decode_report(const std::string& bytes, double
       .uncovered_host_name = in.uncovered_host_name(),
       .certificate_problem = in.certificate_problem(),
       .uses_acme = in.uses_acme(),
-      .accepts_plaintext = in.accepts_plaintext(),
+      .accepts_plaintext = in.accepts_plaintext() && !addresses.keep_plaintext_local(in.loopback_only()),
       .set_aside_copies = {in.set_aside_copies().begin(), in.set_aside_copies().end()}};
 }
 
@@ -129,6 +130,7 @@ std::string NodeReports::encode_own_report() const {
   }
   report.set_uses_acme(local_.uses_acme);
   report.set_accepts_plaintext(local_.accepts_plaintext);
+  report.set_loopback_only(local_.is_loopback_only);
   report.set_clock_seconds(health::wall_clock_s());
   return report.SerializeAsString();
 }
@@ -144,7 +146,7 @@ health::NodeObservation NodeReports::observe(const node::MemberStatus& member,
                                                  : cluster_.ask(member.id, kHealthTopic, {}, kReportTimeout);
   const bool is_older_release = !response && response.error().code == base::Code::unimplemented;
   if (response) {
-    observation.report = decode_report(*response, requested_s);
+    observation.report = decode_report(*response, addresses, requested_s);
   } else if (is_older_release && !addresses.hides_client_port()) {
     observation.report = health::probe_node(addresses, base::to_string(status.cluster_id), deadline);
   } else if (!status.writable && !addresses.hides_client_port()) {
@@ -159,8 +161,6 @@ health::NodeObservation NodeReports::observe(const node::MemberStatus& member,
     const std::string& address = is_older_release ? member.client_address : member.peer_address;
     observation.closed_ports.push_back((is_older_release ? "--client " : "--peer ") +
                                        (address.empty() ? "(not known yet)" : address));
-  } else if (addresses.are_all_loopback()) {
-    observation.report->accepts_plaintext = false;
   }
   return observation;
 }

@@ -22,6 +22,7 @@ struct LocalNode {
   std::string data_folder;
   std::shared_ptr<const tls::CertificateManager> certificate_manager;  // Null if the node runs without TLS.
   bool accepts_plaintext = false;
+  bool is_loopback_only = false;  // The node listens only on loopback addresses.
   bool uses_acme = false;
 };
 

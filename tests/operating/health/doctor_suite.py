@@ -6,6 +6,9 @@ import unittest
 from fixtures import Cluster, ProgramTest, free_port, inbox, register, wait_until
 from stub_http_server import serve_http
 
+# A part of this name exceeds 63 characters, so its lookup fails without asking a name server.
+UNRESOLVABLE_HOST = "a" * 64 + ".invalid"
+
 
 class Doctor(ProgramTest):
     def start_cluster(self, count: int) -> Cluster:
@@ -34,8 +37,7 @@ class Doctor(ProgramTest):
         cluster.kill_node(3)
         for ports in (cluster.client, cluster.peer, cluster.http):
             ports[4] = ports[3]
-        # A part of this name exceeds 63 characters, so its lookup fails without asking a name server.
-        unresolvable = "a" * 64 + ".invalid:8080"
+        unresolvable = f"{UNRESOLVABLE_HOST}:8080"
         cluster.flags[4] = ["--advertise-http", f"http://{unresolvable}"]
         cluster.start_node(4)
 
@@ -132,6 +134,25 @@ class Doctor(ProgramTest):
         # A proxy may ask for a login of its own, or block the path. Neither means that the chat is down.
         for status in (401, 403, 404):
             self.assertRegex(self.parley("cluster", "doctor", "--data", "n1"), "ok +ports")
+
+    def test_warns_of_unencrypted_connections_only_if_the_local_proxy_has_no_tls(self) -> None:
+        cluster = self.cluster(1)
+        cluster.start()
+        admin = register(cluster)
+        warning = "accepts unencrypted connections"
+
+        def doctor() -> str:
+            return self.parley("cluster", "doctor", "--data", "n1", code=None)
+
+        for scheme, port in (("https", 8443), ("http", 8080)):
+            with self.subTest(scheme):
+                web = f"{UNRESOLVABLE_HOST}:{port}"
+                cluster.stop_node(1)
+                cluster.flags[1] = ["--advertise-http", f"{scheme}://{web}"]
+                cluster.start_node(1)
+                wait_until(lambda: web in doctor(), "the node has announced its web address")
+                self.assertEqual(warning in doctor(), scheme == "http")
+                self.assertEqual(warning in str(cluster.call("OperationsService/GetHealth", admin)), scheme == "http")
 
 
 if __name__ == "__main__":
