@@ -20,25 +20,31 @@ constexpr std::chrono::minutes kApprovalTimeout{15};
 
 template <class Response>
 StepResult<Response> response_or_report(const CliContext& context,
-                                        const client::WriteOutcome<Response>& outcome) {
+                                        const client::WriteOutcome<Response>& outcome,
+                                        std::string_view advice_if_unknown = {}) {
   if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
     return std::unexpected(context.fail(refused->error));
   }
   if (const auto* const unknown = std::get_if<client::Unknown>(&outcome)) {
-    return std::unexpected(context.report_unknown_outcome(*unknown));
+    return std::unexpected(context.report_unknown_outcome(*unknown, advice_if_unknown));
   }
   return std::get<client::Done<Response>>(outcome).response;
 }
 
+// What to tell the user if a step that needs a code fails.
+struct CodeAdvice {
+  std::string if_no_code;    // Appended to the error if no code can be read.
+  std::string if_unknown{};  // If not empty, replaces the usual advice after an unknown outcome.
+};
+
 // Reads a code, and sends it in `request`. On a terminal, the user may correct a wrong code.
-// If no code can be read, `advice` is appended to the error.
 template <class Response>
 StepResult<Response> send_with_code(CliContext& context, auto request, const std::string& prompt,
-                                    const std::string& advice) {
+                                    const CodeAdvice& advice) {
   for (int attempt = 1;; ++attempt) {
     auto code = read_code(context.password_source(), prompt);
     if (!code) {
-      code.error().message += "; " + advice;
+      code.error().message += "; " + advice.if_no_code;
       return std::unexpected(context.fail(code.error()));
     }
     request.set_code(*code);
@@ -46,7 +52,7 @@ StepResult<Response> send_with_code(CliContext& context, auto request, const std
     const auto* const refused = std::get_if<client::Refused>(&outcome);
     if (refused == nullptr || refused->error.field != "code" || attempt == kCodeAttempts ||
         context.password_source() != PasswordSource::terminal) {
-      return response_or_report(context, outcome);
+      return response_or_report(context, outcome, advice.if_unknown);
     }
     print_error(refused->error, context.json());
   }
@@ -112,7 +118,10 @@ StepResult<v1::AddSecondFactorResponse> set_up_authenticator_app(CliContext& con
       context, request,
       ticket.empty() ? "Code from the app (hidden): "
                      : "This chat requires a second factor. Code from the app (hidden): ",
-      "a code from the authenticator app is needed to confirm that the app works");
+      {.if_no_code = "a code from the authenticator app is needed to confirm that the app works",
+       .if_unknown =
+           "the authenticator app may have been set up, so keep its new entry, and run the same command "
+           "again; if you then have no recovery codes, run parley second-factor new-recovery-codes"});
   if (!added && added.error() == ExitCode::refused && !context.json()) {
     print_diagnostic(
         "the authenticator app was not set up; delete the new entry from the app, because the next attempt "
@@ -140,11 +149,11 @@ StepResult<v1::NewSession> complete_pending_login(CliContext& context, const v1:
       context, request,
       pending.has_totp() ? "Code from your authenticator app, or a recovery code: "
                          : "Recovery code (to use your passkey, run parley login --browser): ",
-      fmt::format(
-          "this account has a second factor, so run the command again and give {}{}",
-          pending.has_totp() ? "a code from your authenticator app or a recovery code" : "a recovery code",
-          context.password_source() == PasswordSource::standard_input ? " on the line after the password"
-                                                                      : ""));
+      {.if_no_code = fmt::format(
+           "this account has a second factor, so run the command again and give {}{}",
+           pending.has_totp() ? "a code from your authenticator app or a recovery code" : "a recovery code",
+           context.password_source() == PasswordSource::standard_input ? " on the line after the password"
+                                                                       : "")});
   if (!completed) {
     return std::unexpected(completed.error());
   }
