@@ -217,9 +217,9 @@ int recover_alone(const Options& options) {
   }
   fmt::print(
       "Node {} is now a single-node cluster with a new cluster id. Start it without --recover-alone. To add "
-      "a remaining node of the old cluster, start that node once with --reset, which empties that node, and "
-      "with --join and the address of this node. Until then keep the old nodes stopped, because a majority "
-      "of them would continue as a second chat.\n{}{}",
+      "a remaining node of the old cluster, start that node once with --reset, which sets its data aside, "
+      "and with --join and the address of this node. Until then keep the old nodes stopped, because a "
+      "majority of them would continue as a second chat.\n{}{}",
       options.id.value(), advice_for_cluster_list(options), kConfirmationAdvice);
   return EXIT_SUCCESS;
 }
