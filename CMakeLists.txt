@@ -94,6 +94,8 @@ if(BUILD_TESTING)
   # Debian's RapidCheck uses the deprecated std::aligned_storage, which Clang reports even in a system header.
   target_compile_options(rapidcheck INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)
   find_package(benchmark REQUIRED)
+  # The macro BENCHMARK expands to __COUNTER__, which Clang reports as a language extension.
+  target_compile_options(benchmark::benchmark INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)
   parley_add_folders(bench/CMakeLists.txt)
   # By default, tests are not optimized. They mostly wait, and optimizing them took a third of the build time.
   add_compile_options(-O0)
