@@ -54,7 +54,7 @@ TEST_F(Http2, ResetOfIdleStreamIsIgnoredForGrpcCoreClients) {
                               reset(1) + frame(kHeaders, 3, get, kEndHeadersAndStream)));
   std::string received_bytes;
   std::array<char, 4096> buffer{};
-  while (received_bytes.find(R"({"alive":true})") == std::string::npos) {
+  while (!received_bytes.contains(R"({"alive":true})")) {
     const ssize_t size = recv(connection.descriptor(), buffer.data(), buffer.size(), 0);
     ASSERT_GT(size, 0) << "the connection has ended";
     received_bytes.append(buffer.data(), static_cast<std::size_t>(size));

@@ -227,7 +227,7 @@ TEST_F(ResponseTimeout, IsNotExtendedByTrickleReading) {
   std::array<char, 1'024> buffer{};
   EXPECT_TRUE(wait_until([&] {
     (void)!recv(slow_reader->descriptor(), buffer.data(), buffer.size(), MSG_DONTWAIT);
-    return round_trip("GET", "/metrics").body.find("parley_http_connections 1\n") != std::string::npos;
+    return round_trip("GET", "/metrics").body.contains("parley_http_connections 1\n");
   })) << "none but the one that asks is left";
   EXPECT_TRUE(wait_until([&] { return unread_bytes() == 0; }));
 }

@@ -204,22 +204,22 @@ class RandomRun {
     const std::string printed = cluster_.run(line);
     trace_.push_back("> " + line + "\n" + printed);
     ++event_counts_[line.substr(0, line.find(' '))];
-    if (printed.find("committed") != std::string::npos) {
+    if (printed.contains("committed")) {
       ++event_counts_["(committed)"];
     }
-    if (printed.find(" at ") != std::string::npos) {
+    if (printed.contains(" at ")) {
       ++event_counts_["(read answered)"];
     }
-    if (printed.find("installed") != std::string::npos) {
+    if (printed.contains("installed")) {
       ++event_counts_["(installed)"];
     }
     if (line.starts_with("propose-configuration") && printed.empty()) {
       ++event_counts_["(reconfigured)"];
     }
-    if (printed.find("fetch from") != std::string::npos) {
+    if (printed.contains("fetch from")) {
       ++event_counts_["(fetched)"];
     }
-    if (printed.find("BROKEN") != std::string::npos) {
+    if (printed.contains("BROKEN")) {
       violation_ = printed;
     }
     return printed;

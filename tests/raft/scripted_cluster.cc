@@ -491,7 +491,7 @@ bool ScriptedCluster::matches(const Message& message, const Command& command) co
   if (command.has("kind")) {
     const std::string words = describe(message);
     const std::string kind = " " + command.text("kind", "") + " ";
-    return (words + " ").find(kind) != std::string::npos;
+    return (words + " ").contains(kind);
   }
   return true;
 }

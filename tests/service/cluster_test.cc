@@ -107,9 +107,8 @@ class ServiceCluster : public ::testing::Test {
     return is_renewed;
   }
   void expect_full(std::uint32_t id) {
-    EXPECT_TRUE(wait_until([&] {
-      return cluster_.node(id).status().trouble.find("cannot apply") != std::string::npos;
-    })) << cluster_.node(id).status().trouble;
+    EXPECT_TRUE(wait_until([&] { return cluster_.node(id).status().trouble.contains("cannot apply"); }))
+        << cluster_.node(id).status().trouble;
   }
 
   std::map<std::uint32_t, std::unique_ptr<FailingVfs>> disks_ = [] {

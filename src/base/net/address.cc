@@ -81,7 +81,7 @@ std::expected<Address, std::string> parse_address(std::string_view text, bool al
 }
 
 std::string to_string(const Address& address) {
-  const bool ipv6 = address.host.find(':') != std::string::npos;
+  const bool ipv6 = address.host.contains(':');
   return (ipv6 ? "[" + address.host + "]" : address.host) + ":" + std::to_string(address.port);
 }
 

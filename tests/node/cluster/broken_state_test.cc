@@ -123,9 +123,8 @@ class BrokenState : public ::testing::Test {
   void fill_state_disk(std::uint32_t id) {
     disks_.at(id)->set_full(true);
     send(cluster_.other_than(id), "filler");
-    ASSERT_TRUE(wait_until([&] {
-      return cluster_.node(id).status().trouble.find("cannot apply") != std::string::npos;
-    })) << cluster_.node(id).status().trouble;
+    ASSERT_TRUE(wait_until([&] { return cluster_.node(id).status().trouble.contains("cannot apply"); }))
+        << cluster_.node(id).status().trouble;
   }
   void send(std::uint32_t node_id, const std::string& body) {
     const auto sent = cluster_.write_with_retries(node_id, cluster_.message(anna_, anna_, body));
@@ -319,8 +318,7 @@ TEST_F(BrokenState, WatchEndsEvenIfItsLogoutWasRolledBackAndReplayed) {
   const auto logout = cluster_.write_with_retries(
       leader, chat::LogOut{.request = cluster_.new_request(), .principal = {anna_.account, anna_.session}});
   ASSERT_TRUE(logout && logout->verdict == chat::Verdict::done);
-  ASSERT_TRUE(wait_until(
-      [&] { return cluster_.node(full).status().trouble.find("cannot apply") != std::string::npos; }));
+  ASSERT_TRUE(wait_until([&] { return cluster_.node(full).status().trouble.contains("cannot apply"); }));
   const auto sink = std::make_shared<EndSink>();
   const auto subscription = cluster_.node(full).watch(make_watch_start(anna_), sink);
   disks_[full]->set_full(false);

@@ -330,9 +330,8 @@ TEST(Failover, J1DifferentClusterListsPreventBootstrapAndAreReported) {
   other[1].peer_address = cluster.address(2);
   cluster.set_cluster_list(1, other);
   cluster.start_all();
-  EXPECT_TRUE(wait_until([&] {
-    return cluster.node(1).status().trouble.find("lists differ") != std::string::npos;
-  })) << cluster.node(1).status().trouble;
+  EXPECT_TRUE(wait_until([&] { return cluster.node(1).status().trouble.contains("lists differ"); }))
+      << cluster.node(1).status().trouble;
 }
 
 TEST(Failover, J20ClusterReconnectsAfterAllAddressesChange) {
@@ -454,7 +453,7 @@ TEST(Failover, J19LeaderWithFullStateDiskStepsDownAndServesStaleReads) {
   disks.at(full)->set_full(true);
   EXPECT_TRUE(wait_until([&] {
     const NodeStatus status = cluster.node(full).status();
-    return !status.is_leader && status.trouble.find("cannot apply") != std::string::npos;
+    return !status.is_leader && status.trouble.contains("cannot apply");
   })) << cluster.node(full).status().trouble;
   wait_for_more_writes(load, 200);
   EXPECT_FALSE(cluster.node(full).status().is_leader);

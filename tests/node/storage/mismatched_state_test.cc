@@ -96,7 +96,7 @@ class WrongState : public ::testing::Test {
   }
   [[nodiscard]] std::string trouble() { return cluster_.node(1).status().trouble; }
   [[nodiscard]] bool wait_for_status_text(const std::string& text) {
-    return wait_until([&] { return trouble().find(text) != std::string::npos; });
+    return wait_until([&] { return trouble().contains(text); });
   }
   [[nodiscard]] std::vector<std::string> files() const {
     std::vector<std::string> names;
