@@ -96,4 +96,4 @@ parley_library(parley_gateway
 # compiler cache sees only the names of the embedded files, not their contents. That is safe, because the
 # source also contains a table of their hashes.
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/web_app/embedded_web_app.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-target_compile_definitions(parley_gateway PUBLIC BOOST_ASIO_NO_DEPRECATED BOOST_BEAST_USE_STD_STRING_VIEW)
+target_compile_definitions(parley_gateway PUBLIC BOOST_ASIO_NO_DEPRECATED)
