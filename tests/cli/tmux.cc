@@ -41,6 +41,7 @@ Tmux::~Tmux() { [[maybe_unused]] const std::string out = tmux("kill-server"); }
 
 std::string Tmux::tmux(const std::string& arguments) const {
   const std::string command = fmt::format("LC_ALL=C.UTF-8 tmux -L {} {} 2>&1", socket_, arguments);
+  // NOLINTNEXTLINE(bugprone-command-processor): the callers write `arguments` in the shell's syntax
   std::FILE* const pipe = ::popen(command.c_str(), "re");
   base::ensure(pipe != nullptr, "tmux can be started");
   std::string out;

@@ -24,6 +24,7 @@ TEST(Totp, AcceptsACodeFromOathtool) {
   const std::string secret = new_totp_secret();
   EXPECT_NE(secret, new_totp_secret());
   const std::string command = "oathtool --totp --now @1800000000 --base32 " + totp_secret_text(secret);
+  // NOLINTNEXTLINE(bugprone-command-processor): a base32 secret has no characters that the shell interprets
   const std::unique_ptr<FILE, decltype(&pclose)> output(popen(command.c_str(), "r"), &pclose);
   std::array<char, 16> code{};
   ASSERT_NE(std::fgets(code.data(), code.size(), output.get()), nullptr);

@@ -12,7 +12,7 @@
 
 #include <array>
 #include <atomic>
-#include <cstdio>
+#include <fstream>
 #include <utility>
 #include <vector>
 
@@ -289,12 +289,7 @@ std::size_t count_open_descriptors() {
 std::size_t resident_bytes() {
   std::size_t all_pages = 0;
   std::size_t resident_pages = 0;
-  if (std::FILE* file = std::fopen("/proc/self/statm", "re"); file != nullptr) {
-    if (std::fscanf(file, "%zu %zu", &all_pages, &resident_pages) != 2) {
-      resident_pages = 0;
-    }
-    (void)std::fclose(file);
-  }
+  std::ifstream("/proc/self/statm") >> all_pages >> resident_pages;
   return resident_pages * static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
 }
 
