@@ -80,6 +80,8 @@ test('a link includes every character that belongs to its address', () => {
     `https://a.b/${'x'.repeat(16_000)}`,
     'https://ada:secret@a.b/c',
     `https://ada:${'x'.repeat(100)}@a.b/c`,
+    'https://a.b?to=ada@example.org&c=1',
+    'https://a.b#ada@example.org&c=1',
     `https://${'a.'.repeat(30)}test/c`,
     `mailto:${'x'.repeat(64)}@example.org`,
     'http://[::1]:8080/a',

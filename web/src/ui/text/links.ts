@@ -23,9 +23,10 @@ const kSentencePunctuation = '.,;:!?*~';
 // Relaxes linkify-it's patterns where they would miss a URL or cut it short.
 class UrlPatterns extends REBuilder {
   // Returns the pattern for the user name and password before the host. linkify-it's default allows only 50
-  // characters, which is too few for many access tokens.
+  // characters, which is too few for many access tokens. It also allows "?" and "#", and so mistakes an email
+  // address in a query for the user name and the host.
   override get_auth(): RegExp {
-    return new RegExp(`(?:(?:(?!${this.src_ZCc}|[@/[\\]()]).){1,${kLongestUserInfo}}@)?`);
+    return new RegExp(`(?:(?:(?!${this.src_ZCc}|[@/?#[\\]()]).){1,${kLongestUserInfo}}@)?`);
   }
 
   // Returns the pattern for the host and the port. linkify-it's default allows only 11 labels in a host name.
