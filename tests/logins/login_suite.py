@@ -52,13 +52,13 @@ class LoginTest(IntegrationTest):
             stdin=f"{PASSWORD}\n{typed}\r\n",
         )
 
-    def start_cli(self, *arguments, stdin="", stdout=None, timeout_s=60, until):
+    def start_cli(self, *arguments, stdin="", stdout=None, until):
         """Starts the CLI, and waits until its output matches `until`. Returns the process and the pattern's group."""
         output = self.folder / "output"
         with output.open("w") as file:
             process = self.enterContext(
                 subprocess.Popen(
-                    [BUILD / "parley", "--password-stdin", "--timeout", str(timeout_s), *arguments],
+                    [BUILD / "parley", "--password-stdin", "--timeout", "60", *arguments],
                     text=True,
                     env={"XDG_CONFIG_HOME": str(self.folder)},
                     stdin=subprocess.PIPE,
@@ -237,14 +237,16 @@ class SecondFactors(LoginTest):
             process, _ = self.start_cli("second-factor", "new-recovery-codes", stdout=full, until="(cannot write)")
             self.assertIn("old recovery codes no longer work", self.finish_cli(process, code=2))
 
-    def test_the_cli_says_how_to_get_recovery_codes_if_the_response_with_them_is_lost(self):
+    def test_the_cli_mentions_recovery_codes_if_the_outcome_of_adding_a_factor_is_unknown(self):
         self.start_chat(1)
-        process, secret = self.start_cli("second-factor", "add", timeout_s=5, until=r"use key (\w+)\n")
+        process, secret = self.start_cli("second-factor", "add", until=r"use key (\w+)\n")
         self.nodes.running[1].send_signal(signal.SIGSTOP)
         self.addCleanup(self.nodes.running[1].send_signal, signal.SIGCONT)
-        self.assertIn(
-            "run parley second-factor new-recovery-codes", self.finish_cli(process, self.totp(secret) + "\n", code=4)
-        )
+        process.stdin.write(self.totp(secret) + "\n")
+        process.stdin.flush()
+        wait_until(lambda: b"outcome unknown" in (self.folder / "output").read_bytes(), "the CLI retries")
+        process.send_signal(signal.SIGINT)
+        self.assertIn("run parley second-factor new-recovery-codes", self.finish_cli(process, code=4))
 
     def test_the_cli_logs_in_with_a_code_that_another_session_approves(self):
         self.start_chat(1)

@@ -121,7 +121,8 @@ StepResult<v1::AddSecondFactorResponse> set_up_authenticator_app(CliContext& con
       {.if_no_code = "a code from the authenticator app is needed to confirm that the app works",
        .if_unknown =
            "the authenticator app may have been set up, so keep its new entry, and run the same command "
-           "again; if you then have no recovery codes, run parley second-factor new-recovery-codes"});
+           "again; if that sets up a new key, delete the earlier entry; if you then have no recovery codes, "
+           "run parley second-factor new-recovery-codes"});
   if (!added && added.error() == ExitCode::refused && !context.json()) {
     print_diagnostic(
         "the authenticator app was not set up; delete the new entry from the app, because the next attempt "
