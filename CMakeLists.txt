@@ -32,7 +32,7 @@ find_package(gRPC CONFIG REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(SQLite3 REQUIRED)
-# Debian's SQLiteCpp uses this target's deprecated name, about which CMake would warn.
+# Debian's SQLiteCpp uses the deprecated name SQLite::SQLite3. Clear the deprecation, so that CMake does not warn.
 set_property(TARGET SQLite::SQLite3 PROPERTY DEPRECATION)
 find_package(SQLiteCpp REQUIRED)
 # Debian's SQLiteCpp uses uint32_t without including <cstdint>. The precompiled headers include that file anyway, and

@@ -33,7 +33,7 @@ packages_lint=(
 )
 # Older releases, which the tests of upgrades build, need these packages too.
 packages_old_releases=(clang-19=clang++-19 libstdc++-12-dev libcli11-dev)
-packages_debian_cmake=(cmake)
+packages_debian_cmake=(cmake) # CMake 3.25, the oldest version that the Raft library supports.
 packages_docs=(mkdocs=mkdocs)
 packages_screenshots=(fonts-noto-color-emoji)
 packages_webkit=(webkit2gtk-driver=WebKitWebDriver xvfb=xvfb-run xauth=xauth python3-selenium)

@@ -226,7 +226,7 @@ soak_upgrade() {
   PARLEY_RELEASED=$REPO_ROOT/build/released/$commit/build/release/parleyd run_cxx_soak upgrade 1
 }
 
-# Names /usr/bin/cmake, which is Debian's CMake 3.25, because the first cmake on the PATH is a newer one.
+# Runs Debian's CMake 3.25 by its full path, because the first cmake on the PATH is a newer one.
 soak_raft_library() {
   require_packages build old_releases debian_cmake
   CXXFLAGS=$debian_cxx_library_flag /usr/bin/cmake -DROOT="$REPO_ROOT" -DFOLDER="$REPO_ROOT/build/raft_oldest_tools" \

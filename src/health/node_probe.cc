@@ -62,7 +62,7 @@ base::WebAddress NodeAddresses::web_address() const {
   return base::parse_web_address(web_app).value_or(base::WebAddress());
 }
 
-bool NodeAddresses::keep_plaintext_local(bool is_loopback_only) const {
+bool NodeAddresses::is_plaintext_local(bool is_loopback_only) const {
   const base::WebAddress web = web_address();
   const bool has_local_tls_proxy = is_loopback_only && web.scheme == base::WebScheme::https;
   return client_address().is_loopback() && peer_address().is_loopback() &&
@@ -87,20 +87,19 @@ std::optional<NodeReport> probe_node(const NodeAddresses& addresses, const std::
   const std::string metrics = http_client::get(address, "/metrics", deadline).value_or("");
   const double responded_s = std::max(requested_s, wall_clock_s());
   const auto metric = [&metrics](std::string_view name) { return base::find_metric(metrics, name); };
-  NodeReport report{
-      .version = base::find_metric_label(metrics, "parley_build_info"),
-      .is_writable = metric("parley_writable") == 1,
-      .applied_index = static_cast<std::uint64_t>(metric("parley_applied_index").value_or(0)),
-      .uptime_s = metric("parley_uptime_seconds"),
-      .is_disk_full = metric("parley_disk_full") == 1,
-      .free_bytes = metric("parley_disk_free_bytes"),
-      .missing_chunks = metric("parley_lacking_chunks").value_or(0),
-      .is_file_disk_full = metric("parley_file_disk_full") == 1,
-      .is_certificate_refused = metric("parley_certificate_refused") == 1,
-      .certificate_problem = base::find_metric_label(metrics, "parley_certificate_problem"),
-      .uses_acme = metric("parley_acme_enabled") == 1,
-      .accepts_plaintext = metric("parley_tls_only") != 1 &&
-                           !addresses.keep_plaintext_local(metric("parley_loopback_only") == 1)};
+  NodeReport report{.version = base::find_metric_label(metrics, "parley_build_info"),
+                    .is_writable = metric("parley_writable") == 1,
+                    .applied_index = static_cast<std::uint64_t>(metric("parley_applied_index").value_or(0)),
+                    .uptime_s = metric("parley_uptime_seconds"),
+                    .is_disk_full = metric("parley_disk_full") == 1,
+                    .free_bytes = metric("parley_disk_free_bytes"),
+                    .missing_chunks = metric("parley_lacking_chunks").value_or(0),
+                    .is_file_disk_full = metric("parley_file_disk_full") == 1,
+                    .is_certificate_refused = metric("parley_certificate_refused") == 1,
+                    .certificate_problem = base::find_metric_label(metrics, "parley_certificate_problem"),
+                    .uses_acme = metric("parley_acme_enabled") == 1,
+                    .accepts_plaintext = metric("parley_tls_only") != 1 &&
+                                         !addresses.is_plaintext_local(metric("parley_loopback_only") == 1)};
   if (report.version.empty()) {
     return std::nullopt;
   }

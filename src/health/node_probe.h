@@ -24,9 +24,10 @@ struct NodeAddresses {
   [[nodiscard]] base::WebAddress web_address() const;
 
   // Returns true if the node needs no TLS, because its traffic does not leave the machine unencrypted. That
-  // is so if all three addresses are loopback addresses. If the node listens only on loopback addresses
-  // (`is_loopback_only`), its web address may also be an https address, which must then be a local proxy.
-  [[nodiscard]] bool keep_plaintext_local(bool is_loopback_only) const;
+  // is so if all three announced addresses are loopback addresses. `is_loopback_only` says that the node
+  // listens only on loopback addresses. An https web address then counts too, because only a proxy on the
+  // node's own machine can reach the node.
+  [[nodiscard]] bool is_plaintext_local(bool is_loopback_only) const;
   // Returns true if the node's client address is a loopback address, but its peer address is not. Another
   // machine that dialled that client address would connect to itself, and not to this node.
   [[nodiscard]] bool hides_client_port() const;

@@ -36,7 +36,7 @@ struct OperationsSettings {
   std::string version;
   std::string data_folder;
   bool accepts_plaintext = false;  // True if the node accepts connections without TLS.
-  bool is_loopback_only = false;   // True if the node listens only on loopback addresses.
+  bool is_loopback_only = false;   // True if the client, peer and HTTP ports all listen on loopback.
   outbound::ClientOptions outgoing;
   // Empty if ACME is off. Ignored if the node runs without TLS.
   std::optional<PublicCertificateSettings> acme;

@@ -35,7 +35,7 @@ struct GatewayStats {
 
 class Metrics {
  public:
-  // `is_loopback_only` says whether the node listens only on loopback addresses.
+  // `is_loopback_only` says whether the client, peer and HTTP ports all listen on loopback addresses.
   explicit Metrics(const std::string& version, bool is_loopback_only = false);
   ~Metrics();
   Metrics(const Metrics&) = delete;

@@ -389,8 +389,8 @@ void MembershipManager::check_own_eligibility() {
   }
 }
 
-// Returns true if every member's release is known or assumed to read the list of removed members in a
-// configuration. Only release 0.1.1 cannot. A state format after the first proves that no member runs 0.1.1.
+// Returns true if every member's release is known or assumed to support the list of removed members in a
+// configuration. Only release 0.1.1 does not. A state format after the first proves that no member runs it.
 // A log that is compacted beyond entry 1 counts too, because compaction begins only once all members are
 // known or assumed to be upgraded (see CoreLoop::may_compact()). Otherwise the result is true only if every
 // other member has sent a Hello with the current protocol.

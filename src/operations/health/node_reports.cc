@@ -76,7 +76,7 @@ std::optional<health::NodeReport> decode_report(const std::string& bytes,
       .uncovered_host_name = in.uncovered_host_name(),
       .certificate_problem = in.certificate_problem(),
       .uses_acme = in.uses_acme(),
-      .accepts_plaintext = in.accepts_plaintext() && !addresses.keep_plaintext_local(in.loopback_only()),
+      .accepts_plaintext = in.accepts_plaintext() && !addresses.is_plaintext_local(in.loopback_only()),
       .set_aside_copies = {in.set_aside_copies().begin(), in.set_aside_copies().end()}};
 }
 

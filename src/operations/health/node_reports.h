@@ -22,7 +22,7 @@ struct LocalNode {
   std::string data_folder;
   std::shared_ptr<const tls::CertificateManager> certificate_manager;  // Null if the node runs without TLS.
   bool accepts_plaintext = false;
-  bool is_loopback_only = false;  // The node listens only on loopback addresses.
+  bool is_loopback_only = false;  // The client, peer and HTTP ports all listen on loopback.
   bool uses_acme = false;
 };
 

@@ -140,18 +140,13 @@ class Doctor(ProgramTest):
         cluster.start()
         admin = register(cluster)
         warning = "accepts unencrypted connections"
-
-        def doctor() -> str:
-            return self.parley("cluster", "doctor", "--data", "n1", code=None)
-
-        for scheme, port in (("https", 8443), ("http", 8080)):
+        for scheme in ("https", "http"):
             with self.subTest(scheme):
-                web = f"{UNRESOLVABLE_HOST}:{port}"
                 cluster.stop_node(1)
-                cluster.flags[1] = ["--advertise-http", f"{scheme}://{web}"]
+                cluster.flags[1] = ["--advertise-http", f"{scheme}://{UNRESOLVABLE_HOST}"]
                 cluster.start_node(1)
-                wait_until(lambda: web in doctor(), "the node has announced its web address")
-                self.assertEqual(warning in doctor(), scheme == "http")
+                doctor = self.parley("cluster", "doctor", "--data", "n1", code=1)
+                self.assertEqual(warning in doctor, scheme == "http", doctor)
                 self.assertEqual(warning in str(cluster.call("OperationsService/GetHealth", admin)), scheme == "http")
 
 
