@@ -4,6 +4,7 @@
 #include <sodium.h>
 
 #include "base/limits.h"
+#include "base/text/prometheus_text.h"
 #include "parley/v1/api.pb.h"
 #include "tests/gateway/gateway_fixture.h"
 #include "tests/gateway/raw_http2.h"
@@ -385,6 +386,7 @@ TEST_F(Connect, MetricsCountRequestsAndStreams) {
         "parley_calls_in_flight 0"}) {
     EXPECT_THAT(reply.body, HasSubstr(line));
   }
+  EXPECT_GT(base::find_metric(reply.body, "process_resident_memory_bytes"), 1e6);
   EXPECT_THAT(reply.body, Not(HasSubstr("alice")));
 }
 
