@@ -23,10 +23,11 @@ struct NodeAddresses {
   [[nodiscard]] base::Address peer_address() const;
   [[nodiscard]] base::WebAddress web_address() const;
 
-  // Returns true if the node needs no TLS, because its traffic does not leave the machine unencrypted. That
-  // is so if all three announced addresses are loopback addresses. `is_loopback_only` says that the node
-  // listens only on loopback addresses. An https web address then counts too, because only a proxy on the
-  // node's own machine can reach the node.
+  // Returns true if the node needs no TLS, because no unencrypted traffic leaves its machine. The client and
+  // peer addresses must be loopback addresses, and one of these conditions must hold:
+  // - The web address is a loopback address too.
+  // - The web address begins with https://, and the node listens only on loopback (`is_loopback_only`).
+  //   Browsers can then reach the node only through a proxy on the same machine, and that proxy provides TLS.
   [[nodiscard]] bool is_plaintext_local(bool is_loopback_only) const;
   // Returns true if the node's client address is a loopback address, but its peer address is not. Another
   // machine that dialled that client address would connect to itself, and not to this node.

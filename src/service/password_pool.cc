@@ -41,8 +41,8 @@ std::optional<Argon2id> parse_argon2id(const std::string& text) {
   unsigned long long memory_kib = 0;
   unsigned long long passes = 0;
   int end = 0;
-  // If a number is too large, sscanf() stores the type's maximum, which crypto_pwhash() rejects as a cost.
-  // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): an overflow is harmless, as noted above
+  // sscanf() does not report a number that is too large, but stores the type's maximum instead.
+  // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): crypto_pwhash() rejects that maximum
   if (std::sscanf(text.c_str(), "$argon2id$v=19$m=%llu,t=%llu,p=1$%n", &memory_kib, &passes, &end) != 2 ||
       end == 0) {
     return std::nullopt;

@@ -31,7 +31,8 @@ StepResult<Response> response_or_report(const CliContext& context,
   return std::get<client::Done<Response>>(outcome).response;
 }
 
-// What to tell the user if a step that needs a code fails.
+// The advice that send_with_code() prints if it fails. A code comes from an authenticator app, or is a
+// recovery code.
 struct CodeAdvice {
   std::string if_no_code;    // Appended to the error if no code can be read.
   std::string if_unknown{};  // If not empty, replaces the usual advice after an unknown outcome.

@@ -390,10 +390,11 @@ void MembershipManager::check_own_eligibility() {
 }
 
 // Returns true if every member's release is known or assumed to support the list of removed members in a
-// configuration. Only release 0.1.1 does not. A state format after the first proves that no member runs it.
-// A log that is compacted beyond entry 1 counts too, because compaction begins only once all members are
-// known or assumed to be upgraded (see CoreLoop::may_compact()). Otherwise the result is true only if every
-// other member has sent a Hello with the current protocol.
+// configuration. Only release 0.1.1 lacks that support. Any one of these conditions is enough:
+// - The log is compacted beyond entry 1. Compaction begins only once all members are known or assumed to be
+//   upgraded (see CoreLoop::may_compact()).
+// - The state format is newer than format 1, which is the only format that release 0.1.1 supports.
+// - Every other member has sent a Hello with the current protocol.
 bool MembershipManager::all_support_removed_list(const raft::Configuration& members) const {
   return log_.core().compaction().index > raft::Index(1) || state_format_ > chat::StateFormat::v1 ||
          std::ranges::all_of(raft::all_members(members), [this](const raft::Member& member) {
