@@ -9,6 +9,9 @@
 # stages in the list. The job prints each stage's output when that stage ends. The track named "idle" has the lowest
 # priority, so it uses only CPU time that the others leave.
 #
+# A stage whose last field is "after TRACK" runs in the foreground, but first waits until that track has ended. The
+# track must start earlier in the list.
+#
 # If a foreground stage with "install" or "build" in its name fails, the later stages are skipped. After any other
 # failure they still run.
 #
@@ -98,6 +101,11 @@ run_stages() (
   trap 'for track in "${!track_pids[@]}"; do kill -INT -- "-${track_pids[$track]}" 2>/dev/null || true; done; exit 130' INT TERM HUP
   for stage; do
     track=$(stage_field "$stage" 4)
+    if [[ $track == 'after '* ]]; then
+      heading "waiting for the stages of the track \"${track#after }\""
+      wait "${track_pids[${track#after }]}"
+      track=''
+    fi
     if [[ -z $track ]]; then
       run_stage "$logs" "$stage" || [[ ! $(stage_field "$stage" 1) =~ build|install ]] || break
       [[ $(stage_field "$stage" 1) != 'build release' ]] || built_at=$SECONDS

@@ -24,6 +24,9 @@ quick_stages=(
 # Do not rename the stage "core process suites" without updating .ci/run, which starts the linters in the background
 # when that stage's log appears. The stage "prebuild asan" starts the asan build in the background at the lowest
 # priority (the track "idle"), and the stage "build asan" later finishes that build.
+#
+# The sanitized tests wait for the web app's stages. Both need almost two cores, and the sanitized tests have many more
+# threads. Beside them, a browser test takes up to eight times as long, and can exceed its timeout.
 all_stages=(
   'install              |  2 | require_packages build test clang webkit'
   'build release        | 20 | build_targets release'
@@ -40,7 +43,7 @@ all_stages=(
   'unit and simulation  |  5 | test_labels release unit sim'
   'other process suites | 10 | test_other_suites'
   'build asan           | 10 | build_asan_tests'
-  'asan unit tests      |  4 | test_labels asan unit'
+  'asan unit tests      |  4 | test_labels asan unit             | after web'
   'asan process suites  |  2 | test_asan_suites'
 )
 
