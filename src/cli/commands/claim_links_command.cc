@@ -98,7 +98,8 @@ ExitCode create_claim_links(RpcHelper& rpc, std::uint32_t days) {
   if (with_link > 0) {
     print_stderr(
         fmt::format("unclaimed accounts that already have a valid link: {}; if a link is lost, repeat this "
-                    "command with `reset NAME` in place of `claim-links`",
+                    "command with `reset NAME` in place of `claim-links`; the lost link stays valid, so find "
+                    "its id with `links` and cancel it with `revoke ID`",
                     with_link));
   }
   if (count < accounts->size()) {

@@ -142,7 +142,8 @@ void add_peer_and_leader_metrics(MetricSamples& out, const node::NodeStatus& sta
   }
   if (!status.leader_changes.empty()) {
     const auto& last = status.leader_changes.back();
-    out.gauge("parley_last_leader_change_timestamp_seconds", "Unix time of the last leader change.",
+    out.gauge("parley_last_leader_change_timestamp_seconds",
+              "Unix time at which this node learned of the most recently elected leader.",
               static_cast<double>(last.at_unix_ms) / 1000.0);
     // The first leader that this process has seen has no predecessor, and so no gap.
     out.gauge("parley_last_leader_change_gap_seconds",
