@@ -82,6 +82,7 @@ test.afterAll(async () => {
 });
 
 test('at one HTTPS address all features work, and nothing is lost when the serving node dies', async () => {
+  test.slow(); // This test visits many features in the full browser, so it needs much CPU time.
   const context = await browser!.newContext({
     permissions: ['clipboard-read', 'clipboard-write', 'notifications'],
   });

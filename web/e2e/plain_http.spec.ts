@@ -15,6 +15,7 @@ test.use({
 });
 
 test('eight tabs all receive and send, even while they show the cluster view', async ({ open, person }) => {
+  test.slow(); // Loading eight tabs needs several times the CPU time of a typical test.
   const [ann, ben] = [await person('ann'), await person('ben')];
   const tabs = [await open({ as: ann, host: kHost })];
   const [first] = tabs;
