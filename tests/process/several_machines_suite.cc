@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "tests/cli/cli_runner.h"
+#include "tests/gateway/http_connection.h"
 #include "tests/process/support/cluster.h"
 #include "tests/process/support/namespace_network.h"
 #include "tests/process/support/send_workload.h"
@@ -87,6 +88,14 @@ TEST_F(SeveralMachinesSuite, AllNodesServeClientsIncludingNodeBehindGateway) {
     }
     return reported == advertised;
   })) << ::testing::PrintToString(reported);
+}
+
+// `parley cluster doctor` relies on this metric to warn that other machines can connect without encryption.
+TEST_F(SeveralMachinesSuite, NodeThatListensOnTheNetworkDoesNotReportLoopbackOnly) {
+  cluster_.wait_for_leader();
+  const base::Address address = cluster_.http_address(1);
+  test::HttpConnection connection(address.host, address.port);
+  EXPECT_THAT(connection.round_trip("GET", "/metrics").body, HasSubstr("\nparley_loopback_only 0\n"));
 }
 
 std::vector<MessageRecord> workload_messages(const std::vector<MessageRecord>& inbox) {
