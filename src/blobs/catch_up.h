@@ -4,7 +4,7 @@
 // 1. This node runs a scrubber round, in which it tries to fetch the blobs that it lacks.
 // 2. This node asks its peers to run a round too, so that they fetch any blobs that only this node has. The
 //    peers must do so before this node reports ready, because an operator who sees all nodes ready may wipe
-//    this node next.
+//    this node next. This phase is skipped if the state references no blobs.
 //
 // Blobs that no node has, or for which the disk has no space, do not keep a catch-up from ending. Used only
 // on the blob thread.

@@ -96,7 +96,7 @@ ConversationId Directory::add_room(Conversation room, std::string_view team) {
 }
 
 ConversationId Directory::find_or_add_conversation_of(const std::vector<std::string>& person_keys) {
-  // Parley has only one conversation for each set of people, so the set is the key.
+  // Parley identifies a direct conversation or a group by its set of people, so the set is the key.
   const std::set<std::string> sorted_keys(person_keys.begin(), person_keys.end());
   const std::string key = fmt::format("people:{}", fmt::join(sorted_keys, ","));
   if (const ConversationId known = find_conversation(key); !known.is_none() || sorted_keys.empty()) {

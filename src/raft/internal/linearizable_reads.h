@@ -8,7 +8,7 @@ namespace parley::raft {
 
 // Queues a read. Fails it at once if no leader is known or too many reads are pending.
 void start_read(CoreState& state, std::uint64_t read_id);
-// Fails all pending reads. Called before the node leaves its current role.
+// Fails all pending reads. become_follower() calls this, even if the node is already a follower.
 void fail_reads(CoreState& state);
 // On a leader, answers the reads whose heartbeat round a quorum has acknowledged.
 void release_confirmed_reads(CoreState& state);

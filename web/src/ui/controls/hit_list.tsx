@@ -13,7 +13,8 @@ interface HitListProps<T> {
 }
 
 export function HitList<T>({ row, onShown, ...list }: HitListProps<T>) {
-  // The generation is a key and not one of `deps`, because PagedList keeps showing its old items during a reload.
+  // When `listGeneration` changes, the loaded hits may be out of date and must disappear at once. Using it as the
+  // key recreates PagedList. As one of `deps` it would cause only a reload, during which the old hits stay visible.
   return (
     <PagedList
       key={useTeam().messages.listGeneration.value}
