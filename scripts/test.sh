@@ -25,8 +25,8 @@ quick_stages=(
 # when that stage's log appears. The stage "prebuild asan" starts the asan build in the background at the lowest
 # priority (the track "idle"), and the stage "build asan" later finishes that build.
 #
-# The sanitized tests wait for the web app's stages. Both need almost two cores, and the sanitized tests have many more
-# threads. Beside them, a browser test takes up to eight times as long, and can exceed its timeout.
+# The sanitized tests start only after the web app's stages have ended. The browser tests need almost two cores. Beside
+# the many threads of the sanitized tests, a browser test takes several times as long, and can exceed its timeout.
 all_stages=(
   'install              |  2 | require_packages build test clang webkit'
   'build release        | 20 | build_targets release'

@@ -90,7 +90,8 @@ TEST_F(SeveralMachinesSuite, AllNodesServeClientsIncludingNodeBehindGateway) {
   })) << ::testing::PrintToString(reported);
 }
 
-// `parley cluster doctor` relies on this metric to warn that other machines can connect without encryption.
+// If the metric parley_loopback_only were wrongly 1, `parley cluster doctor` could fail to warn that other
+// machines can connect without encryption.
 TEST_F(SeveralMachinesSuite, NodeThatListensOnTheNetworkDoesNotReportLoopbackOnly) {
   cluster_.wait_for_leader();
   const base::Address address = cluster_.http_address(1);
