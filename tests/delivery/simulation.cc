@@ -210,8 +210,8 @@ class DeliverySimulation {
     if (receivers_.size() == crowd_size_) {
       return;
     }
-    // Choose a receiver outside the hanging crowd. The crowd's subscriptions have the lowest ids, so skip the
-    // first `crowd_size_` receivers.
+    // Choose any receiver except the subscriptions that add_crowd() created, which all begin to hang at once.
+    // Those subscriptions have the lowest ids, so skip the first `crowd_size_` receivers.
     auto chosen = receivers_.begin();
     std::advance(chosen, crowd_size_ + pick(receivers_.size() - crowd_size_));
     if (choice < 69) {

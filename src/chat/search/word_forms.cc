@@ -61,7 +61,7 @@ class EnglishStemmer {
                                                                      &sb_stemmer_delete};
 };
 
-// Returns each root that results from removing one of kEndings from `word`.
+// Removes each of kEndings from `word`, and returns the possible roots: "plann" and "plan" for "planned".
 std::set<std::string> possible_roots(std::string_view word) {
   std::set<std::string> roots;
   for (const Ending& ending : kEndings) {

@@ -23,8 +23,8 @@ class DiskQuota {
   void on_peer_report(const raft::Member& from, SpaceLevel level) { peer_levels_[from] = level; }
   // Records the space level of the majority, as the leader has computed it. See majority_level().
   void set_majority_level(SpaceLevel level) { last_majority_level_ = level; }
-  // Forgets the peers' old reports. Until a peer reports again, the new leader assumes that the peer is at
-  // the last known level of the majority.
+  // Forgets the peers' old reports. Until a reachable peer reports again, the new leader assumes that the
+  // peer is at the last known level of the majority. An unreachable peer counts as having no free space.
   void on_became_leader() { peer_levels_.clear(); }
 
   [[nodiscard]] SpaceLevel own_level() const { return own_.level; }

@@ -186,8 +186,8 @@ class MembershipPolicy {
   [[nodiscard]] std::vector<Member> voters_to_demote(const Status& status, std::size_t voter_count) const;
   [[nodiscard]] std::optional<Decision> decide_membership_change(const Status& status) const;
   [[nodiscard]] std::optional<Decision> decide_handover(const Status& status, const Candidacies& candidacies);
-  // Returns the best voter that has a higher priority than the leader and has been healthy for long enough,
-  // or nullptr.
+  // Returns a voter that is able to lead, has a higher priority than the leader, and has been healthy for
+  // long enough. Prefers the highest priority, and then the longest log. Returns nullptr if there is none.
   [[nodiscard]] const PeerStatus* find_higher_priority(const Status& status,
                                                        const Candidacies& candidacies) const;
 
