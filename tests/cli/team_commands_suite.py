@@ -458,6 +458,17 @@ class TeamCommands(unittest.TestCase):
         ann.send(bob.name, "at night")
         self.assertEqual(notifications(), [])
 
+    def test_watch_notifies_in_a_muted_room_if_a_message_to_everyone_also_names_the_user(self):
+        ann, bob, room = self.ann, self.bob, self.room
+        bob.run("room", "mute", room)
+        notifications = self.watch_notifications(bob)
+        ann.send(room, "lunch @all")
+        ann.send(room, f"dinner @all, especially @{bob.name}")
+        self.assertEqual(notifications(), [f"dinner @all, especially @{bob.name}"])
+        bob.run("room", "mute", room, "--undo")
+        ann.send(room, f"once @all @{bob.name}")
+        self.assertEqual(notifications(), [f"once @all @{bob.name}"])
+
     def test_watch_notifies_when_an_edit_mentions_everyone_in_a_large_room(self):
         ann, bob, room = self.ann, self.bob, self.room
         (room_id,) = (row["id"] for row in bob.rows("rooms") if row["name"] == room[1:])

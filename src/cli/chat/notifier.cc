@@ -32,12 +32,12 @@ void show_notification(const v1::Message& message) {
 
 void Notifier::on_event(const v1::WatchResponse& event) {
   if (event.has_message()) {
-    notify_if_wanted(event.message());
+    on_message(event.message());
   } else if (event.message_changed().change() == v1::MESSAGE_CHANGE_EDITED) {
     on_edit(event.message_changed().message(), event.position());
   } else if (event.personal_change().kind() == v1::PERSONAL_CHANGE_KIND_LATE_ACTIVITY ||
-             (event.has_heartbeat() && must_recheck_edits_)) {
-    notify_of_added_mentions();
+             (event.has_heartbeat() && must_recheck_items_)) {
+    notify_of_awaited_items();
   } else if (event.personal_change().kind() == v1::PERSONAL_CHANGE_KIND_PREFERENCES) {
     are_preferences_current_ = false;
   } else if (event.has_seat_changed()) {
@@ -53,19 +53,37 @@ void Notifier::on_event(const v1::WatchResponse& event) {
 void Notifier::forget_settings() {
   are_preferences_current_ = false;
   rooms_.clear();
-  must_recheck_edits_ = true;
+  must_recheck_items_ = true;
 }
 
-void Notifier::notify_if_wanted(const v1::Message& message) {
-  if (message.sender_id() == account_id_) {
+// In a muted room, @all does not notify, but a mention by name does. The API lists no mentioned accounts for
+// a message with @all, so only the message's activity item shows whether it names this account too.
+void Notifier::on_message(const v1::Message& message) {
+  if (message.sender_id() == account_id_ || notify_if_wanted(message)) {
     return;
   }
+  if (message.details().mentions_all() && is_muted(message.room_id())) {
+    await_activity_item(message.id());
+  }
+}
+
+// An edit notifies only if it added a mention of this account. The event does not say whom the earlier text
+// mentioned, so the notifier looks for the activity item that such an edit creates.
+void Notifier::on_edit(const v1::Message& message, std::uint64_t position) {
+  if (message.room_id() != 0 && is_addressed_to(message, account_id_)) {
+    await_activity_item(position);
+  }
+}
+
+bool Notifier::notify_if_wanted(const v1::Message& message) {
   refresh_preferences();
   const bool is_quiet =
       preferences_.has_quiet_hours() && is_quiet_time(preferences_.quiet_hours(), std::time(nullptr));
-  if (!is_quiet && should_notify(message, account_id_, settings_for(message))) {
-    show_notification(message);
+  if (is_quiet || !should_notify(message, account_id_, settings_for(message))) {
+    return false;
   }
+  show_notification(message);
+  return true;
 }
 
 NotificationSettings Notifier::settings_for(const v1::Message& message) {
@@ -93,40 +111,49 @@ NotificationSettings Notifier::settings_for(const v1::Message& message) {
   return settings;
 }
 
-// An edit notifies only if it added a mention of this account. The event does not say whom the earlier text
-// mentioned, so the notifier looks for the activity item that such an edit creates. In a large room or a busy
-// cluster that item is created later, so the notifier remembers the edit until then.
-void Notifier::on_edit(const v1::Message& message, std::uint64_t position) {
+// Remembers the message or edit at `position` until its activity item exists, and then decides whether to
+// notify. In a large room or a busy cluster that item is created some time after the event.
+void Notifier::await_activity_item(std::uint64_t position) {
   // An edit that merely keeps an existing mention never gets an item, and would be remembered forever. So at
-  // most this many edits are remembered, and the oldest is dropped first.
-  constexpr std::size_t kMaxUnconfirmedEdits = 100;
-  if (message.room_id() == 0 || !is_addressed_to(message, account_id_)) {
-    return;
+  // most this many positions are remembered, and the oldest is dropped first.
+  constexpr std::size_t kMaxAwaitedPositions = 100;
+  awaited_positions_.insert(position);
+  if (awaited_positions_.size() > kMaxAwaitedPositions) {
+    awaited_positions_.erase(awaited_positions_.begin());
   }
-  unconfirmed_edits_.insert(position);
-  if (unconfirmed_edits_.size() > kMaxUnconfirmedEdits) {
-    unconfirmed_edits_.erase(unconfirmed_edits_.begin());
-  }
-  notify_of_added_mentions();
+  notify_of_awaited_items();
 }
 
-// Notifies of each remembered edit that appears among the newest unread activity items. Such an item's
-// `order_id` is the position of the edit.
-void Notifier::notify_of_added_mentions() {
-  if (unconfirmed_edits_.empty()) {
+// Handles each awaited position that appears among the newest unread activity items. The `order_id` of a
+// mention or quote is the position of the message or edit that created the item. Items of followed threads
+// are skipped: such an item can have the position of a reply as its `order_id`, but holds the thread's first
+// message.
+void Notifier::notify_of_awaited_items() {
+  if (awaited_positions_.empty()) {
     return;
   }
   v1::ListActivityRequest request;
   request.set_unread_only(true);
   const auto page = client_.read<v1::ListActivityResponse>(request, {.timeout = kSettingReadTimeout});
-  must_recheck_edits_ = !page;
+  must_recheck_items_ = !page;
   if (!page) {
     return;
   }
   for (const v1::ActivityItem& item : page->items()) {
-    if (unconfirmed_edits_.erase(item.order_id()) != 0) {
-      notify_if_wanted(item.message());
+    if (item.kind() == v1::ACTIVITY_KIND_THREAD || awaited_positions_.erase(item.order_id()) == 0) {
+      continue;
     }
+    // Skip the item of a muted @all even if the message now names this account. In that case an edit has
+    // added the name, and the item of that edit causes the notification.
+    if (item.kind() == v1::ACTIVITY_KIND_ALL && is_muted(item.message().room_id())) {
+      continue;
+    }
+    v1::Message message = item.message();
+    if (item.kind() == v1::ACTIVITY_KIND_MENTION && message.details().mentions_all()) {
+      // Restore the mention that the API omits from a message with @all.
+      message.mutable_details()->add_mentioned_ids(account_id_);
+    }
+    notify_if_wanted(message);
   }
 }
 
@@ -140,6 +167,11 @@ void Notifier::refresh_preferences() {
     preferences_ = *std::move(response);
     are_preferences_current_ = true;
   }
+}
+
+bool Notifier::is_muted(std::uint64_t room_id) {
+  const auto room = find_room(room_id);
+  return room && room->seat().muted();
 }
 
 std::optional<v1::Room> Notifier::find_room(std::uint64_t room_id) {

@@ -26,11 +26,15 @@ class Notifier {
   void forget_settings();
 
  private:
-  void notify_if_wanted(const v1::Message& message);
-  [[nodiscard]] NotificationSettings settings_for(const v1::Message& message);
+  void on_message(const v1::Message& message);
   void on_edit(const v1::Message& message, std::uint64_t position);
-  void notify_of_added_mentions();
+  // Returns true if it has shown a notification.
+  bool notify_if_wanted(const v1::Message& message);
+  [[nodiscard]] NotificationSettings settings_for(const v1::Message& message);
+  void await_activity_item(std::uint64_t position);
+  void notify_of_awaited_items();
   void refresh_preferences();
+  [[nodiscard]] bool is_muted(std::uint64_t room_id);
   [[nodiscard]] std::optional<v1::Room> find_room(std::uint64_t room_id);
 
   client::Client& client_;
@@ -38,12 +42,12 @@ class Notifier {
   v1::GetPreferencesResponse preferences_;  // If a refresh fails, the last known preferences still apply.
   bool are_preferences_current_ = false;
   std::map<std::uint64_t, v1::Room> rooms_;
-  // The log positions of recent edits that may have added a mention of this account, but for which no
-  // activity item has been found yet.
-  std::set<std::uint64_t> unconfirmed_edits_;
+  // The log positions of recent messages and edits whose activity item has not been found yet. Only that item
+  // shows whether the message or edit should notify.
+  std::set<std::uint64_t> awaited_positions_;
   // True if reading the activity items has failed, or if the watch has missed events. At the next heartbeat,
-  // the notifier then looks again for the activity items of `unconfirmed_edits_`.
-  bool must_recheck_edits_ = false;
+  // the notifier then looks again for the activity items of `awaited_positions_`.
+  bool must_recheck_items_ = false;
 };
 
 }  // namespace parley::cli
