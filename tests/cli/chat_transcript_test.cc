@@ -62,6 +62,26 @@ TEST(ChatTranscript, OnlyAnnouncesMessagesOfOtherConversations) {
   EXPECT_THAT(transcript.take_unread(), IsEmpty());
 }
 
+TEST(ChatTranscript, ReportsErasureOnlyOfDisplayedMessages) {
+  ChatTranscript transcript = transcript_of_ann_and_bob();
+  for (const auto& one : {message(5, 2, 1, "a"), message(6, 1, 2, "b"), message(7, 3, 1, "announced only")}) {
+    EXPECT_TRUE(transcript.line_for_message(one).has_value());
+  }
+  const auto erasure_of = [](std::initializer_list<std::uint64_t> ids) {
+    v1::WatchResponse event;
+    event.mutable_deleted()->set_conversation_id(3);
+    event.mutable_deleted()->mutable_message_ids()->Add(ids.begin(), ids.end());
+    return event;
+  };
+  EXPECT_EQ(transcript.line_for_event(erasure_of({4, 7})), std::nullopt);
+  EXPECT_EQ(transcript.line_for_event(erasure_of({4, 5, 6})), "-- 2 messages shown earlier were erased");
+  EXPECT_EQ(transcript.line_for_event(erasure_of({6})), "-- a message shown earlier was erased");
+
+  v1::WatchResponse deleted_for_this_account = erasure_of({5});
+  deleted_for_this_account.mutable_deleted()->clear_conversation_id();
+  EXPECT_EQ(transcript.line_for_event(deleted_for_this_account), std::nullopt);
+}
+
 TEST(ChatTranscript, ReportsDeletionOnlyOfThePeersAccountId) {
   ChatTranscript transcript = transcript_of_ann_and_bob();
   v1::WatchResponse gone;

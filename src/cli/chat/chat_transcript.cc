@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/text/terminal_escaping.h"
@@ -25,7 +26,7 @@ bool ChatTranscript::is_in_this_conversation(const v1::Message& message) const {
 
 std::optional<std::string> ChatTranscript::line_for_message(const v1::Message& message) {
   if (!is_in_this_conversation(message)) {
-    if (!is_addressed_to(message, parties_.own_id) || !shown_ids_.insert(message.id()).second) {
+    if (!is_addressed_to(message, parties_.own_id) || !announced_ids_.insert(message.id()).second) {
       return std::nullopt;
     }
     const std::string sender = base::escape_line(message.sender());
@@ -54,10 +55,23 @@ std::optional<std::string> ChatTranscript::line_for_event(const v1::WatchRespons
       (event.has_room_changed() && event.room_changed().room().id() == parties_.room_id)) {
     return "-- " + format_event(event);
   }
+  if (event.deleted().conversation_id() != 0) {
+    return line_for_erasure(event.deleted());
+  }
   if (event.has_account_gone() && event.account_gone().account_id() == parties_.peer_id) {
     return fmt::format("-- the account {} was deleted", base::escape_line(parties_.peer));
   }
   return std::nullopt;
+}
+
+std::optional<std::string> ChatTranscript::line_for_erasure(const v1::MessagesDeleted& erased) const {
+  const auto count = std::ranges::count_if(erased.message_ids(),
+                                           [this](std::uint64_t id) { return shown_ids_.contains(id); });
+  if (count == 0) {
+    return std::nullopt;
+  }
+  return count == 1 ? "-- a message shown earlier was erased"
+                    : fmt::format("-- {} messages shown earlier were erased", count);
 }
 
 std::vector<std::uint64_t> ChatTranscript::take_unread() { return std::exchange(unread_ids_, {}); }

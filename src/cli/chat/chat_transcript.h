@@ -32,8 +32,8 @@ class ChatTranscript {
   // otherwise nullopt.
   [[nodiscard]] std::optional<std::string> line_for_message(const v1::Message& message);
   // If the event is a new message, returns the result of line_for_message(). Any other event yields a line
-  // only if it changes this conversation's messages or room, or if it reports that the account
-  // `parties().peer_id` was deleted.
+  // only if it changes this conversation's messages or room, if it erases displayed messages, or if it
+  // reports that the account `parties().peer_id` was deleted.
   [[nodiscard]] std::optional<std::string> line_for_event(const v1::WatchResponse& event);
 
   // Returns the ids of displayed incoming messages that must be marked as read. Each id is returned once.
@@ -43,9 +43,11 @@ class ChatTranscript {
 
  private:
   [[nodiscard]] bool is_in_this_conversation(const v1::Message& message) const;
+  [[nodiscard]] std::optional<std::string> line_for_erasure(const v1::MessagesDeleted& erased) const;
 
   ChatParties parties_;
-  std::set<std::uint64_t> shown_ids_;
+  std::set<std::uint64_t> shown_ids_;      // The displayed messages of this conversation.
+  std::set<std::uint64_t> announced_ids_;  // Messages of other conversations for which a line was printed.
   std::vector<std::uint64_t> unread_ids_;
 };
 
