@@ -138,9 +138,13 @@ Finding check_backup_age(const BackupState& backups, std::int64_t now_unix_s) {
   const bool is_overdue =
       since_unix_s != 0 && now_unix_s - since_unix_s > 2 * backups.interval_s + kBackupGrace_s;
   constexpr const char* kBackUpNow = "parley cluster backups now";
+  const Health health_if_blocked = is_overdue || !has_backup ? Health::wrong : Health::warning;
+  if (backups.last_error == kBackupsWaitForUpgrade) {
+    return {kBackups, health_if_blocked, description + "; " + backups.last_error,
+            "upgrade the remaining nodes, then run parley cluster backups now", kBackUpNow};
+  }
   if (!backups.last_error.empty()) {
-    return {kBackups, is_overdue || !has_backup ? Health::wrong : Health::warning,
-            description + "; the last attempt failed: " + backups.last_error,
+    return {kBackups, health_if_blocked, description + "; the last attempt failed: " + backups.last_error,
             "correct that cause, then run parley cluster backups now", kBackUpNow};
   }
   if (is_overdue && backups.running_node != 0) {

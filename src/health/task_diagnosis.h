@@ -50,6 +50,12 @@ struct TaskStates {
   bool is_restore_unconfirmed = false;
 };
 
+// The value of BackupState::last_error while an unfinished upgrade prevents scheduled backups. No attempt has
+// failed in that case. The CLI recognizes this exact text, which other releases also send, so do not
+// change it.
+inline constexpr const char* kBackupsWaitForUpgrade =
+    "scheduled backups begin once every node runs a release that supports them";
+
 // The subject of the findings about the file store. The operations layer and the CLI produce those findings.
 inline constexpr const char* kFileStoreSubject = "file-store";
 

@@ -109,6 +109,15 @@ TEST(TaskDiagnosis, AFailedBackupIsAnErrorOnlyWithoutARecentGoodOne) {
   EXPECT_THAT(lines_for({.backups = backups}), StartsWith("ok backups: there is no good backup"));
 }
 
+TEST(TaskDiagnosis, BackupsThatWaitForAnUpgradeAreNotReportedAsAFailedAttempt) {
+  BackupState backups = daily_backup(kDay);
+  backups.last_good_unix_s = 0;
+  // Nodes of earlier releases send this sentence too, so the test spells it out.
+  backups.last_error = "scheduled backups begin once every node runs a release that supports them";
+  EXPECT_THAT(lines_for({.backups = backups}),
+              AllOf(StartsWith("wrong"), HasSubstr(backups.last_error), ::testing::Not(HasSubstr("failed"))));
+}
+
 TEST(TaskDiagnosis, WarnsOfBackupsOnALocalDisk) {
   BackupState backups = daily_backup(kHour);
   backups.location = backups.last_good_location = "/var/backups/parley";

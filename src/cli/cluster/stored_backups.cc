@@ -13,6 +13,7 @@
 #include "base/text/count_with_noun.h"
 #include "base/text/format_size.h"
 #include "base/text/terminal_escaping.h"
+#include "health/task_diagnosis.h"
 #include "outbound/client.h"
 
 namespace parley::cli {
@@ -99,7 +100,9 @@ void print_backup_schedule(const v1::BackupStatus& schedule, bool is_rehearsal,
   if (!schedule.warning().empty()) {
     print_line("Warning: " + base::escape_line(schedule.warning()));
   }
-  if (!schedule.last_error().empty()) {
+  if (schedule.last_error() == health::kBackupsWaitForUpgrade) {
+    print_line("Waiting for an upgrade: " + schedule.last_error());
+  } else if (!schedule.last_error().empty()) {
     print_line("The last attempt failed: " + base::escape_line(schedule.last_error()));
   }
   if (is_rehearsal) {

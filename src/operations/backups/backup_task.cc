@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/threads/thread_priority.h"
+#include "health/task_diagnosis.h"
 #include "operations/backups/backup_attempt.h"
 #include "operations/backups/backup_schedule.h"
 #include "operations/cluster/restore_guard.h"
@@ -79,7 +80,7 @@ class BackupTask::Scheduler {
       status.running_node = record.lease.holder;
     }
     if (is_waiting_for_upgrade_) {
-      status.last_error = "scheduled backups begin once every node runs a release that supports them";
+      status.last_error = health::kBackupsWaitForUpgrade;
     }
     if (settings_) {
       status.location = recordable_text(settings_->repository.location);

@@ -5,4 +5,4 @@ parley_library(parley_operations_backups
     backups/backup_schedule.cc
     backups/backup_settings.cc
     backups/backup_task.cc
-  DEPENDS parley_operations_cluster parley_backup_repository spdlog::spdlog)
+  DEPENDS parley_operations_cluster parley_backup_repository parley_health spdlog::spdlog)
