@@ -72,7 +72,7 @@ TEST_F(CliAdminSocketWrites, RetryOfACompletedDeletionExplainsWhyTheNameIsGone) 
     EXPECT_THAT(run_as_operator(command).err, Not(HasSubstr("earlier attempt")));
 
     command.insert(command.end(), {"--request-id", request_id_after("--request-id ", unknown.err)});
-    EXPECT_THAT(run_as_operator(command).err, HasSubstr("may already have completed the deletion"));
+    EXPECT_THAT(run_as_operator(command).err, HasSubstr("may have taken effect, for example by deleting"));
   }
 }
 

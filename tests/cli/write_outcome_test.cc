@@ -216,6 +216,28 @@ TEST(CliOutcome, RetryThatCannotLookUpTheRoomLeavesTheOutcomeUnknown) {
               AllOf(HasSubstr("OUTCOME_UNKNOWN"), HasSubstr(R"("requestId":")" + id)));
 }
 
+// The first attempt may have deleted the very thing that the retry cannot find.
+TEST(CliOutcome, RetryThatIsRefusedBeforeItsWriteWarnsThatTheFirstAttemptMayHaveWorked) {
+  constexpr const char* kWarning = "an earlier attempt with this request id may have taken effect";
+  const std::string id = "01890a5d-ac96-774c-bcce-b302099a8057";
+  LoggedInUser ann({});  // This node refuses every call, including the lookup of the room.
+  const auto first = ann.run({"send", "#general", "once"});
+  EXPECT_EQ(first.exit_code, 1) << first.err;
+  EXPECT_THAT(first.err, Not(HasSubstr(kWarning)));
+
+  const auto retry = ann.run({"send", "#general", "once", "--request-id", id});
+  EXPECT_EQ(retry.exit_code, 1) << retry.err;
+  EXPECT_THAT(retry.err, HasSubstr(kWarning));
+
+  const auto as_json = ann.run({"send", "#general", "once", "--request-id", id, "--json"});
+  EXPECT_THAT(lines_of(as_json.err), SizeIs(1)) << as_json.err;
+
+  LostReply reply(FinalOutcome::refused_in_the_log);
+  const auto refused_write = run_write({{"send", "bob", "once", "--request-id", id}, ""}, reply, "60");
+  EXPECT_EQ(refused_write.exit_code, 1) << refused_write.err;
+  EXPECT_THAT(refused_write.err, Not(HasSubstr(kWarning)));
+}
+
 TEST(CliOutcome, J22_RetryNoticeAndOutcomeAreJsonObjects) {
   LostReply done(FinalOutcome::done);
   const Write send{{"send", "bob", "once"}, ""};

@@ -116,7 +116,7 @@ ExitCode update_bot(RpcHelper& rpc, const BotArgs& args, const v1::Bot& bot) {
 ExitCode delete_bot(RpcHelper& rpc, const BotArgs& args) {
   const auto bot = find_bot(rpc, args.name);
   if (!bot) {
-    return rpc.explain_lookup_for_deletion(bot.error(), args.request_id);
+    return bot.error();
   }
   v1::DeleteBotRequest request;
   request.set_bot_id(bot->id());

@@ -155,7 +155,7 @@ ExitCode delete_room(RpcHelper& rpc, const ErasureArgs& args) {
   if (args.room) {
     const auto room = rpc.find_room(*args.room);
     if (!room) {
-      return rpc.explain_lookup_for_deletion(room.error(), args.request_id);
+      return room.error();
     }
     request.set_room_id(room->id());
     title = "#" + base::escape_line(room->name());

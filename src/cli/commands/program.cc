@@ -152,6 +152,19 @@ ExitCode report_unfinished_retry(const CliContext& context, const args::ParsedCo
        request_id->second});
 }
 
+// Warns if a retry with --request-id was refused before it sent its write. The earlier attempt may be the
+// cause, for example because it has deleted the room that the retry looks up. With --json there is no
+// warning, because scripts read the error from the last line.
+void warn_if_retry_was_refused_early(const CliContext& context, const args::ParsedCommandLine& parsed,
+                                     ExitCode code) {
+  const bool is_refused = code == ExitCode::refused || code == ExitCode::usage;
+  if (is_refused && parsed.has("--request-id") && !context.has_reported_write() && !context.json()) {
+    print_diagnostic(
+        "an earlier attempt with this request id may have taken effect, for example by deleting what this "
+        "command looks for; check that, or correct the error and retry with the same id");
+  }
+}
+
 // Determines how the process exits after the command has returned `code`, and reports a failure to print to
 // standard output. The first rule that applies decides:
 // - If a signal interrupted the command and `code` is ExitCode::unavailable, the process terminates by that
@@ -277,6 +290,7 @@ ExitCode run(int argc, char** argv) {
   }
   default_to_installed_node(parsed, settings, context->profile());
   const ExitCode code = handler_of(*parsed.path.back())(*context);
+  warn_if_retry_was_refused_early(*context, parsed, code);
   return final_exit_code(*context, report_unfinished_retry(*context, parsed, code));
 }
 

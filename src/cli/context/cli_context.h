@@ -93,6 +93,8 @@ class CliContext {
   // Returns options for a call that reports its retries to `progress` and is cancelled by an interrupt.
   // `progress` must outlive the call.
   [[nodiscard]] client::CallOptions call_options(Progress& progress);
+  // True once finish_write() has reported the outcome of a write, whatever that outcome was.
+  [[nodiscard]] bool has_reported_write() const { return has_reported_write_; }
   // True once finish_write() has seen a successful write.
   [[nodiscard]] bool has_written() const { return has_written_; }
   // Records that the command has printed a secret that the cluster returns only once. If standard output
@@ -115,6 +117,7 @@ class CliContext {
   template <class Response, class OnDone>
   ExitCode finish_write(const client::WriteOutcome<Response>& outcome, const OnDone& on_done,
                         std::string_view advice = {}) {
+    has_reported_write_ = true;
     if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
       return fail(refused->error);
     }
@@ -143,6 +146,7 @@ class CliContext {
   std::optional<tls::Trust> tls_;
   std::unique_ptr<client::Client> client_;
   InterruptHandler::SharedSignal interrupt_signal_;
+  bool has_reported_write_ = false;
   bool has_written_ = false;
   std::optional<std::string> lost_secret_advice_;
 };

@@ -51,15 +51,6 @@ std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, 
   return response->room();
 }
 
-ExitCode RpcHelper::explain_lookup_for_deletion(ExitCode lookup_code, std::string_view request_id) const {
-  if (lookup_code == ExitCode::refused && !request_id.empty() && !context_.json()) {
-    print_diagnostic(
-        "the earlier attempt with this request id may already have completed the deletion; see parley admin "
-        "audit");
-  }
-  return lookup_code;
-}
-
 std::expected<std::string, ExitCode> RpcHelper::find_web_app_url() {
   auto status = read<v1::GetStatusResponse>(v1::GetStatusRequest());
   if (admin_ && status && status->cluster_id().empty()) {

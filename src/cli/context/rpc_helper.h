@@ -152,11 +152,6 @@ class RpcHelper {
   // Returns the URL of the responding node's web app, or an empty string if the node serves none. On failure,
   // prints the error and returns the exit code.
   [[nodiscard]] std::expected<std::string, ExitCode> find_web_app_url();
-  // A CLI command that deletes something by name looks the name up first. If the user retries a deletion that
-  // has already taken effect, the name no longer exists, and the lookup is refused. So if the lookup was
-  // refused and the user gave --request-id, which indicates a retry, this function prints a note that the
-  // first attempt may have succeeded. It prints nothing with --json. Returns `lookup_code`.
-  [[nodiscard]] ExitCode explain_lookup_for_deletion(ExitCode lookup_code, std::string_view request_id) const;
 
  private:
   [[nodiscard]] client::AdminCallOptions admin_options(const client::CallOptions& call) const {
