@@ -17,6 +17,7 @@ constexpr const char* kRejoinAdvice =
     "Check that the data disk is mounted. If the data is lost, this node rejoins and copies the data by "
     "itself, provided that the other voters form a majority. If the majority is gone for good, run "
     "--recover-alone on a node that still has its data. ";
+constexpr const char* kEnrolledAdvice = "No action is needed: the cluster adds this node as soon as it can. ";
 
 std::string describe_how_to_start_over(const std::string& record_path) {
   return "To start a new, empty chat here instead, run parleyd once with --bootstrap, or delete " +
@@ -147,10 +148,12 @@ bool MembershipRecorder::log_reason_for_waiting() const {
   }
   // If `parley cluster join-tls` wrote the membership record, the machine is new and has never had data. Its
   // operator then needs no advice about lost data.
-  const bool is_rejoining = !guard_.rejoin.empty() && std::ranges::none_of(record_, is_enrollment_entry);
+  const char* advice = "";
+  if (!guard_.rejoin.empty()) {
+    advice = std::ranges::any_of(record_, is_enrollment_entry) ? kEnrolledAdvice : kRejoinAdvice;
+  }
   spdlog::info("{} contains no data, but {} shows that this machine belongs to a cluster. {}{}",
-               options_.data_folder, found_path_, is_rejoining ? kRejoinAdvice : "",
-               describe_how_to_start_over(found_path_));
+               options_.data_folder, found_path_, advice, describe_how_to_start_over(found_path_));
   return true;
 }
 

@@ -133,7 +133,9 @@ class Membership(ProgramTest):
         machines.stop()
         machines.launch(2)
         machines.wait_for_log(2, "--bootstrap")
-        self.assertNotIn("data disk", machines.log_file(2).read_text())
+        log = machines.log_file(2).read_text()
+        self.assertNotIn("data disk", log)
+        self.assertIn("No action is needed", log)
 
     def test_removing_the_leader_through_another_node_reports_success(self) -> None:
         # A removed leader sends its response and closes its connection at about the same time, so the response may or
@@ -149,6 +151,15 @@ class Membership(ProgramTest):
             )
             self.assertIn(f"removed node {leader}; {leader - 1} voter", self.remove_node(leader, "--keep-ca"))
             self.assertEqual(cluster.running.pop(leader).wait(TIMEOUT_S), 0)
+
+    def test_removed_node_that_is_started_again_says_how_to_end_the_restarts(self) -> None:
+        cluster = self.cluster(3)
+        cluster.start()
+        self.remove_node(3, "--keep-ca", "--force")
+        self.assertEqual(cluster.running.pop(3).wait(TIMEOUT_S), 0)
+        cluster.launch(3)
+        self.assertEqual(cluster.running.pop(3).wait(TIMEOUT_S), 1)
+        self.assertIn("systemctl disable --now parleyd", cluster.log_file(3).read_text())
 
     def test_operator_commands_wait_for_a_leader(self) -> None:
         cluster = self.cluster(3, tls=True)

@@ -307,7 +307,8 @@ std::optional<std::string> check_marker_files(wal::FileSystem& files, const std:
   if (has(kRemovedMarkerFile)) {
     return fmt::format(
         "this node was removed from its cluster, and {} still contains its old data. To join again, start it "
-        "with --join and either use a different --data or add --reset once to empty that folder",
+        "with --join and either use a different --data or add --reset once to empty that folder. If systemd "
+        "keeps restarting the node, run systemctl disable --now parleyd",
         path);
   }
   if (has(kRestoringFolder) && is_log_missing(files, path)) {
