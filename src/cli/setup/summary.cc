@@ -91,7 +91,7 @@ std::string describe_backup_location(const Summary& summary) {
         summary.backup_location);
   }
   std::string text =
-      fmt::format("Automatic{}, to {}.", summary.backup_key_file.empty() ? "" : " and encrypted",
+      fmt::format("Automatic and {}, to {}.", summary.backup_key_file.empty() ? "not encrypted" : "encrypted",
                   summary.backup_location);
   if (summary.is_backup_location_default) {
     text +=
