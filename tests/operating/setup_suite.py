@@ -152,8 +152,8 @@ class Setup(ProgramTest):
         self.assertIsNone(host.pid())
         return output
 
-    def invite(self):
-        return json.loads(self.parley("--json", "cluster", "invite"))["join"]
+    def invite(self, *arguments):
+        return json.loads(self.parley("--json", "cluster", "invite", *arguments))["join"]
 
     def run_on_terminal(self, answers, *arguments):
         """Runs `parley setup` on a terminal on which `answers` has been typed, and returns what the terminal shows."""
@@ -418,17 +418,20 @@ class Setup(ProgramTest):
         self.assertTrue(third.pid())
         self.assertTrue(self.set_up(third, "--join", code)["voter"])
 
-    def test_invite_is_refused_until_every_member_has_completed_a_ca_rotation(self):
-        self.set_up(self.first, *self.first.domain)
-        second, tls = self.host("second"), self.first.folder / "tls"
-        self.set_up(second, "--join", self.invite())
+    @contextlib.contextmanager
+    def unfinished_ca_rotation(self, leader):
+        """Adds a second node to the single node on the host `leader`, and starts a CA rotation that the second node can
+        complete only after the `with` block.
+        """
+        second, tls = self.host("second"), leader.folder / "tls"
+        self.set_up(second, "--join", self.invite("--config", leader.config))
         old_ca = (tls / "authority.crt").read_text()
         obstacle = second.folder / "tls/authority.part-1"
         # The last step of a CA rotation deletes the files `authority.part-*`. A directory with such a name makes that
         # deletion fail, so node 2 cannot finish.
         obstacle.mkdir()
         with subprocess.Popen(
-            [BUILD / "parley", "cluster", "rotate-ca", "--data", self.first.data],
+            [BUILD / "parley", "cluster", "rotate-ca", "--data", leader.data],
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
         ) as rotation:
@@ -438,10 +441,15 @@ class Setup(ProgramTest):
                     and not (tls / "previous-authority.pem").exists(),
                     "node 1 has completed its steps",
                 )
-                refusal = self.parley("cluster", "invite", code=1)
+                yield
             finally:
                 obstacle.rmdir()
             self.assertEqual(rotation.wait(TIMEOUT_S), 0)
+
+    def test_invite_is_refused_until_every_member_has_completed_a_ca_rotation(self):
+        self.set_up(self.first, *self.first.domain)
+        with self.unfinished_ca_rotation(self.first):
+            refusal = self.parley("cluster", "invite", code=1)
         self.assertIn("rotate-ca --wait", refusal)
         self.assertEqual(json.loads(self.parley("--json", "cluster", "invite"))["nodeId"], 3)
 
@@ -607,6 +615,26 @@ class Setup(ProgramTest):
         )
         self.assertRegex(self.parley("cluster", "doctor", "--data", other.data, code=None), r"(?m)^ok +push ")
         self.assertNotEqual(push_key(other), original_key)
+
+    def test_real_restore_during_a_ca_rotation_does_not_claim_to_have_replaced_the_keys(self):
+        first, other = self.first, self.host("other")
+        token = first.register("ann", self.set_up(first, *first.domain)["adminLink"])["token"]
+        self.assertIn("serverKey", first.call("GetPushKey", service="PushService", token=token))
+        self.parley("cluster", "backup", "chat.backup")
+        restore = [*other.domain, "--restore", "chat.backup"]
+        self.set_up(other, *restore, "--rehearsal")
+        with self.unfinished_ca_rotation(other):
+            messages = self.setup_messages(other, *restore, "--real")
+        self.assertIn("still cannot decrypt its keys", messages)
+        self.assertNotIn("created new ones", messages)
+        confirmed = self.run_program(BUILD / "parley", "cluster", "confirm-restore", "--data", other.data)
+        self.assertIn("has replaced them", confirmed.stderr)
+
+    def test_summary_says_whether_the_backups_are_encrypted(self):
+        first = self.first
+        self.assertIn("Automatic and not encrypted", self.parley("setup", *first.flags, *first.domain))
+        other = self.host("other")
+        self.assertIn("Automatic and encrypted", self.parley("setup", *other.flags, *other.domain, "--encrypt-backups"))
 
     def test_unreachable_acme_server_is_reported_and_the_chat_works(self):
         acme = ["--acme", f"https://127.0.0.1:{free_port()}/dir", "--redirect-port", free_port()]

@@ -195,16 +195,9 @@ ExitCode run_backups_command(CliContext& context, const BackupsArgs& args) {
 
 void warn_about_keys(KeyChange change, bool as_json) {
   if (change == KeyChange::unknown) {
-    print_warning("KEYS_NOT_CHECKED",
-                  "this command could not check whether the cluster had to replace its keys for push, "
-                  "webhooks and logins; the node's log has a warning if it did",
-                  as_json);
+    print_warning("KEYS_NOT_CHECKED", kKeysNotCheckedWarning, as_json);
   } else if (change == KeyChange::still_unreadable) {
-    print_warning(
-        "KEYS_UNREADABLE",
-        "this cluster still cannot decrypt its keys for push, webhooks and logins; if a CA rotation is in "
-        "progress, run this command again after the rotation to replace the keys",
-        as_json);
+    print_warning("KEYS_UNREADABLE", kKeysUnreadableWarning, as_json);
   } else if (change == KeyChange::replaced) {
     print_warning(
         "KEYS_REPLACED",

@@ -34,6 +34,16 @@ enum class KeyState : std::uint8_t {
 // What a call of ConfirmRestore did to the keys.
 enum class KeyChange : std::uint8_t { none, replaced, still_unreadable, unknown };
 
+// The text of the warning KEYS_NOT_CHECKED, which reports KeyChange::unknown.
+inline constexpr const char* kKeysNotCheckedWarning =
+    "this command could not check whether the cluster had to replace its keys for push, webhooks and logins; "
+    "the node's log has a warning if it did";
+// The text of the warning KEYS_UNREADABLE, which reports KeyChange::still_unreadable.
+inline constexpr const char* kKeysUnreadableWarning =
+    "this cluster still cannot decrypt its keys for push, webhooks and logins. To recover the keys, "
+    "follow the advice of parley cluster doctor. To replace them, wait for the end of any CA rotation, and "
+    "then run parley cluster confirm-restore on this node.";
+
 // ConfirmRestore replaces unreadable keys, but its response does not say so. This function infers the change
 // from the state of the keys before and after the call.
 [[nodiscard]] inline KeyChange infer_key_change(KeyState before, KeyState after) {

@@ -5,7 +5,6 @@
 #include "base/limits.h"
 #include "base/net/unix_socket.h"
 #include "base/os/file_descriptor.h"
-#include "cli/context/unreadable_keys.h"
 #include "cli/terminal/output.h"
 #include "client/admin_client.h"
 
@@ -115,11 +114,9 @@ base::Result<bool> LocalNode::is_rehearsal() const {
       [](const auto& health) { return health.restore_unconfirmed(); });
 }
 
-base::Result<bool> LocalNode::is_rehearsal_with_unreadable_keys() const {
-  return call_local_node<v1::GetHealthResponse>(
-      data_folder_, stop_, v1::GetHealthRequest(), [](const auto& response) {
-        return response.restore_unconfirmed() && key_state_of(response) == KeyState::unreadable;
-      });
+KeyState LocalNode::key_state() const {
+  return call_local_node<v1::GetHealthResponse>(data_folder_, stop_, v1::GetHealthRequest(), key_state_of)
+      .value_or(KeyState::unknown);
 }
 
 base::Result<PublicCertificateState> LocalNode::public_certificate() const {

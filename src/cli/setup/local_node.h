@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "cli/context/unreadable_keys.h"
 
 namespace parley::cli::setup {
 
@@ -59,9 +60,9 @@ class LocalNode {
   [[nodiscard]] base::Result<bool> is_rotating_ca() const;
   // True if the cluster was restored or recovered, and the operator has not confirmed that yet.
   [[nodiscard]] base::Result<bool> is_rehearsal() const;
-  // True if the cluster is a rehearsal that cannot decrypt its keys for push, webhooks and logins.
-  // confirm_restore() would then replace those keys.
-  [[nodiscard]] base::Result<bool> is_rehearsal_with_unreadable_keys() const;
+  // Returns whether the cluster can decrypt its keys for push, webhooks and logins, or KeyState::unknown if
+  // the call fails.
+  [[nodiscard]] KeyState key_state() const;
   [[nodiscard]] base::Result<PublicCertificateState> public_certificate() const;
 
  private:

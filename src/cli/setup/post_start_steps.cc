@@ -138,12 +138,23 @@ class Completion {
   }
 
   // Confirming a restore replaces any keys that the cluster cannot decrypt, but the response does not report
-  // that. So this function first asks the node about its keys, in order to warn the operator. If that request
-  // fails, the restore is confirmed anyway, and only the node's log reports the replacement.
+  // that. So this function asks the node about its keys before and after the call, in order to warn the
+  // operator. Readable keys are never replaced, so they need no second check.
   base::Result<void> confirm_restore() {
-    const bool will_replace_keys = node_.is_rehearsal_with_unreadable_keys().value_or(false);
+    const KeyState before = node_.key_state();
     auto confirmed = node_.confirm_restore();
-    if (confirmed && will_replace_keys) {
+    if (confirmed && before != KeyState::readable) {
+      warn_about_keys(infer_key_change(before, node_.key_state()));
+    }
+    return confirmed;
+  }
+
+  void warn_about_keys(KeyChange change) {
+    if (change == KeyChange::unknown) {
+      reporter_.warn({"KEYS_NOT_CHECKED", kKeysNotCheckedWarning});
+    } else if (change == KeyChange::still_unreadable) {
+      reporter_.warn({"KEYS_UNREADABLE", kKeysUnreadableWarning});
+    } else if (change == KeyChange::replaced) {
       reporter_.warn(
           {"KEYS_REPLACED",
            "the restored cluster could not decrypt its keys for push, webhooks and logins, and has created "
@@ -153,7 +164,6 @@ class Completion {
            "--backup-key-file FILE and a new location with --backup-to, or first copy its TLS folder over " +
                machine_.paths.tls});
     }
-    return confirmed;
   }
 
   base::Result<void> check_registration() {
