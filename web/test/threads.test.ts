@@ -80,6 +80,43 @@ test("a thread's summary and unread replies are live, and do not count in the ro
   expect(thread.isFollowing.value).toBe(false);
 });
 
+test('a read position that is still waiting does not undo an unread mark from another tab', async () => {
+  const chat = new TeamFixture();
+  const threadId = chat.post('my topic', {}, 'alice');
+  const replies = ['one', 'two', 'three'].map((body) => chat.post(body, { threadId }));
+  await chat.signIn();
+  const other = chat.openTab();
+  await until(() => other.app.team.value?.activity.unreadReplies(threadId) === 3);
+  const thread = await loaded(chat.tab.app.openThread(chat.peer, threadId));
+  // The first position is sent promptly. The second then has to wait for a few seconds.
+  thread.markSeen(replies.slice(0, 2));
+  await until(() => other.app.team.value?.activity.unreadReplies(threadId) === 1);
+  thread.markSeen(replies);
+  const inOtherTab = await loaded(other.app.openThread(chat.peer, threadId));
+  expect(await inOtherTab.markUnread(replies[1]!)).toMatchObject({ ok: true });
+  await until(() => chat.team.activity.unreadReplies(threadId) === 2);
+});
+
+test('an unread mark in another conversation keeps the waiting read position of a thread', async () => {
+  const chat = new TeamFixture();
+  const threadId = chat.post('my topic', {}, 'alice');
+  const first = chat.post('one', { threadId });
+  const otherRoomId = chat.server.addRoom('other');
+  const elsewhere = chat.server.post('bob', otherRoomId, 'unrelated');
+  const second = chat.post('two', { threadId });
+  await chat.signIn();
+  const other = chat.openTab();
+  const unreadInOtherTab = () => other.app.team.value?.activity.unreadReplies(threadId);
+  await until(() => unreadInOtherTab() === 2);
+  const thread = await loaded(chat.tab.app.openThread(chat.peer, threadId));
+  thread.markSeen([first]);
+  await until(() => unreadInOtherTab() === 1);
+  thread.markSeen([first, second]);
+  const otherRoom = await loaded(other.app.open({ name: '#other', conversationId: otherRoomId }));
+  expect(await otherRoom.markUnread(elsewhere)).toMatchObject({ ok: true });
+  await until(() => unreadInOtherTab() === 0);
+});
+
 test('a long thread opens at its first message or at a mention, which leaves the skipped replies unread', async () => {
   const chat = new TeamFixture();
   const threadId = chat.post('my topic', {}, 'alice');

@@ -43,6 +43,7 @@ export class ReadState {
   // The ids of the messages whose activity items the user has seen in this tab. The loaded activity lists may
   // still report these items as unread.
   readonly seenItems = signal<ReadonlySet<bigint>>(new Set());
+  readonly #roomOfThread = new Map<bigint, bigint | undefined>();
   readonly #items: ReadMarks;
   readonly #context: ReadStateContext;
 
@@ -96,6 +97,11 @@ export class ReadState {
     await Promise.all(this.#senders.map((sender) => sender.flush()));
   }
 
+  addThreadPosition(roomId: bigint | undefined, threadId: bigint, upTo: bigint): void {
+    this.#roomOfThread.set(threadId, roomId);
+    this.threads.add(threadId, upTo);
+  }
+
   addItems(ids: readonly bigint[]): void {
     if (ids.length === 0 || !this.isEnabled.peek()) return;
     this.seenItems.value = new Set([...this.seenItems.peek(), ...ids]);
@@ -132,9 +138,13 @@ export class ReadState {
     this.#items.forget([change.messageId]);
     this.pruneItems((id) => id !== change.messageId);
     this.rooms.forget(change.conversationId);
-    // The event does not say which thread the message is in, so drop the confirmed read positions of all
-    // threads.
-    this.threads.forgetConfirmed();
+    // The event does not say which thread the message is in. So drop the read position of each of the room's
+    // threads that began before the message and was read up to that message or further. At worst, a thread that
+    // does not contain the message loses an unconfirmed position, and stays unread.
+    for (const [threadId, upTo] of this.threads.seen.peek()) {
+      const isInRoom = this.#roomOfThread.get(threadId) === change.conversationId;
+      if (isInRoom && threadId < change.messageId && change.messageId <= upTo) this.threads.forget(threadId);
+    }
   }
 
   // Drops the local read marks that the cluster has confirmed. This is needed after the tab has missed

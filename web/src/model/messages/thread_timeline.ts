@@ -129,7 +129,7 @@ export class OpenThread extends ConversationTimeline implements ThreadTimeline {
   }
 
   protected override advanceReadPosition(upTo: bigint): void {
-    this.context.readState.threads.add(this.threadId, upTo);
+    this.context.readState.addThreadPosition(this.conversationId.peek(), this.threadId, upTo);
   }
 
   protected override unreadCount(): number {

@@ -50,8 +50,8 @@ export class ReadPositions {
     await Promise.all([...this.#inFlight.values()].map(({ done }) => done));
   }
 
-  // Drops this tab's read position for the room `id`, even if the cluster has not confirmed it. Called when a
-  // message in that room is marked as unread.
+  // Drops this tab's read position for the room or thread `id`, even if the cluster has not confirmed it.
+  // Called when a message there may have been marked as unread.
   forget(id: bigint): void {
     this.#unconfirmed.delete(id);
     if (this.seen.peek().has(id)) this.#keepOnly((other) => other !== id);
