@@ -41,7 +41,8 @@ void add_lost_files(const v1::VerifyFilesResponse& response, std::vector<std::st
   lines.emplace_back(
       std::ranges::any_of(response.nodes(), &v1::NodeFiles::silent)
           ? "These files cannot be opened now. A node that did not respond may have them, so start it again."
-          : "No intact copy of these files was found. Uploading the same file again repairs it.");
+          : "No intact copy of these files was found. A busy node may not have responded in time, so "
+            "verify again. If a file is still listed, uploading the same file again repairs it.");
   for (const v1::LostFile& file : response.lost_files()) {
     lines.push_back(fmt::format("  file {} of {}: {}", file.file_id(), base::escape_line(file.owner()),
                                 base::escape_line(file.name())));

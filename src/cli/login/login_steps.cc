@@ -79,9 +79,9 @@ client::WriteOutcome<v1::FinishDeviceLoginResponse> wait_for_approval(CliContext
   if (call.stop.stop_requested()) {
     return client::Refused{base::refused(base::Code::cancelled, "CANCELLED", "interrupted")};
   }
-  return client::Refused{
-      base::refused(base::Code::deadline_exceeded, "LOGIN_EXPIRED",
-                    "the code was not entered in the web app; run the command again for a new code")};
+  return client::Refused{base::refused(
+      base::Code::deadline_exceeded, "LOGIN_EXPIRED",
+      "the code has expired, or was not entered in the web app; run the command again for a new code")};
 }
 
 }  // namespace

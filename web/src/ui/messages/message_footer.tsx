@@ -43,7 +43,7 @@ function Notes(props: MessagePartProps & { readonly isSaved: boolean }) {
           class="note"
           tabIndex={tab}
           disabled={rules.isPreview === true}
-          data-tip="Show edit history"
+          data-tip={rules.isPreview === true ? undefined : 'Show edit history'}
           onClick={() => actions.showDialog('earlier', message)}
         >
           Edited
