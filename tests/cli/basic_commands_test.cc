@@ -386,6 +386,15 @@ TEST(Cli, LogOutForgetsTheToken) {
   EXPECT_EQ(ann.run({"logout"}).exit_code, 1);
 }
 
+TEST(Cli, LogOutThatReachesNoNodeSaysHowToDropTheSavedLogin) {
+  LoggedInUser ann({});
+  ann.cli().set_servers(to_string(dead_address()));
+  const auto result = ann.run({"logout", "--timeout", "0.5"});
+  EXPECT_EQ(result.exit_code, 3);
+  EXPECT_THAT(result.err, HasSubstr("you are still logged in"));
+  EXPECT_THAT(result.err, HasSubstr(ann.profile().string()));
+}
+
 TEST(Cli, WatchPrintsEventsUntilItIsInterrupted) {
   Script script;
   script.watch = [](grpc::ServerContext& context, const v1::WatchRequest&,

@@ -272,6 +272,10 @@ ExitCode log_out(CliContext& context, const std::string& request_id) {
   }
   const ExitCode code =
       context.finish_write(outcome, [](const v1::LogOutResponse&) { print_line("logged out"); });
+  if (code == ExitCode::unavailable && !context.json()) {
+    print_diagnostic("you are still logged in; if this chat no longer exists, delete " +
+                     context.profile_file().string() + " to discard the login");
+  }
   if (!saved) {
     context.report_profile_error(
         saved.error());  // The leftover token is harmless, so the exit code does not change.

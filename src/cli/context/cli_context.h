@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
@@ -56,6 +57,7 @@ class CliContext {
   [[nodiscard]] bool has_double_dash() const { return settings_.has_double_dash; }
   [[nodiscard]] PasswordSource password_source() const;
   [[nodiscard]] const Profile& profile() const { return profile_; }
+  [[nodiscard]] const std::filesystem::path& profile_file() const { return store_.file(); }
   // Returns the servers from the command line, or else from the profile, or else the default server.
   [[nodiscard]] std::vector<std::string> servers() const;
   // Returns the client, which is created on first use from client_options().
