@@ -101,6 +101,10 @@ std::optional<AttemptError> AdminClient::invoke(const google::protobuf::Message&
       return std::nullopt;
     }
     AttemptError failure = to_attempt_error(status, "the node");
+    if (failure.error.code == base::Code::deadline_exceeded && failure.delivery != Delivery::answered) {
+      failure.error.message =
+          "the node on this machine did not respond; check whether its process hangs, or raise --timeout";
+    }
     if (std::chrono::steady_clock::now() + kAdminRetryPause > began + retry_period(failure.error, call) ||
         !base::sleep_unless_stopped(kAdminRetryPause, call.stop)) {
       return failure;

@@ -174,6 +174,14 @@ class Backup(ProgramTest):
             self.assertIn("exists", backup.stderr.read())
         self.assertEqual((self.folder / "file").read_bytes(), b"another backup")
 
+    def test_backup_of_a_frozen_node_names_the_node_and_a_next_step(self) -> None:
+        cluster = self.cluster(1)
+        cluster.start()
+        cluster.running[1].send_signal(signal.SIGSTOP)
+        self.addCleanup(cluster.running[1].send_signal, signal.SIGCONT)
+        error = self.parley("--timeout", 1, "cluster", "backup", "file", "--data", "n1", code=3)
+        self.assertRegex(error, "the node on this machine did not respond.*--timeout")
+
     def test_export_has_all_own_messages_and_escapes_html(self) -> None:
         cluster = self.cluster(1)
         cluster.start()
