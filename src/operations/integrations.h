@@ -62,8 +62,8 @@ class Integrations final : public service::IntegrationsApi {
   [[nodiscard]] KeyStore& keys() { return keys_; }
   [[nodiscard]] service::DeliveryMetrics metrics() const { return monitor_.metrics(); }
   // Asks the leader for the doctor's findings about delivery, because only the leader delivers pushes and
-  // webhook calls. Blocks for up to a second. Sets only the response's `findings` field, which is empty if
-  // the leader does not respond.
+  // webhook calls. Blocks for up to a second. Sets only the response's `findings` field, which holds a single
+  // warning if the leader does not respond.
   [[nodiscard]] v1::GetHealthResponse findings();
   // See KeyStore::replace_if_unreadable(). Blocks.
   [[nodiscard]] base::Result<bool> replace_unreadable_keys() { return keys_.replace_if_unreadable(); }

@@ -326,5 +326,18 @@ TEST_F(DeliveryTaskTest, TheFindingsComeFromTheLeader) {
   EXPECT_EQ(follower.findings().findings_size(), 0);
 }
 
+TEST_F(DeliveryTaskTest, ALeaderThatDoesNotReportItsFindingsCausesAWarning) {
+  Integrations follower(fake.node(3), script, network, {});
+  fake.node(1).set_handler("delivery-findings", [](base::NodeId, const std::string&) {
+    return base::Result<std::string>(
+        std::unexpected(base::refused(base::Code::deadline_exceeded, "TIMEOUT", "too slow")));
+  });
+  const v1::GetHealthResponse response = follower.findings();
+  ASSERT_EQ(response.findings_size(), 1);
+  EXPECT_EQ(response.findings(0).severity(), v1::SEVERITY_WARNING);
+  // The CLI would take a finding about push or webhooks as proof that the cluster can decrypt its keys.
+  EXPECT_EQ(response.findings(0).subject(), "delivery");
+}
+
 }  // namespace
 }  // namespace parley::operations
