@@ -514,7 +514,7 @@ class Setup(ProgramTest):
 
     def test_backup_key_is_checked_against_the_backups_in_the_folder(self):
         host = self.first
-        self.set_up(host, *host.domain)
+        host.register("ann", self.set_up(host, *host.domain)["adminLink"])
         self.parley("--timeout", TIMEOUT_S, "cluster", "backups", "now")
         self.assertIn("holds unencrypted backups", self.parley("setup", "--encrypt-backups", code=1))
         self.assertNotIn("warning", self.setup_messages(host, "--backup-to", "share", "--encrypt-backups"))
@@ -629,6 +629,14 @@ class Setup(ProgramTest):
         self.assertNotIn("created new ones", messages)
         confirmed = self.run_program(BUILD / "parley", "cluster", "confirm-restore", "--data", other.data)
         self.assertIn("has replaced them", confirmed.stderr)
+
+    def test_second_admin_link_comes_with_a_warning_that_the_first_is_still_valid(self):
+        host = self.first
+        self.assertNotIn("still valid", self.setup_messages(host, *host.domain))
+        (revoke,) = re.findall(r"still valid.*`parley (admin revoke \d+ --data \S+)`", self.setup_messages(host))
+        self.parley(*revoke.split())
+        (revoke_second,) = re.findall(r"`parley (admin revoke \d+ --data \S+)`", self.setup_messages(host))
+        self.assertNotEqual(revoke_second, revoke)
 
     def test_summary_says_whether_the_backups_are_encrypted(self):
         first = self.first

@@ -84,6 +84,19 @@ base::Result<void> LocalNode::require_invitations() const {
   return call_local_node<v1::SetRegistrationResponse>(data_folder_, stop_, request, [](const auto&) {});
 }
 
+base::Result<std::vector<std::uint64_t>> LocalNode::invitation_ids() const {
+  return call_local_node<v1::ListLinksResponse>(data_folder_, stop_, v1::ListLinksRequest(),
+                                                [](const auto& response) {
+                                                  std::vector<std::uint64_t> ids;
+                                                  for (const v1::Link& link : response.links()) {
+                                                    if (link.resets().empty()) {
+                                                      ids.push_back(link.id());
+                                                    }
+                                                  }
+                                                  return ids;
+                                                });
+}
+
 base::Result<std::string> LocalNode::create_invitation() const {
   return call_local_node<v1::CreateInvitationResponse>(data_folder_, stop_, v1::CreateInvitationRequest(),
                                                        [](const auto& response) { return response.code(); });

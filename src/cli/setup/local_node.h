@@ -52,6 +52,8 @@ class LocalNode {
   [[nodiscard]] base::Result<bool> has_accounts() const;
   [[nodiscard]] base::Result<bool> is_registration_open() const;
   [[nodiscard]] base::Result<void> require_invitations() const;
+  // Returns the ids of the invitations that can still be used.
+  [[nodiscard]] base::Result<std::vector<std::uint64_t>> invitation_ids() const;
   // Returns the secret code of a new invitation for one account.
   [[nodiscard]] base::Result<std::string> create_invitation() const;
   [[nodiscard]] base::Result<base::NodeId> reserve_node_id() const;

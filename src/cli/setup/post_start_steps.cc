@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/shell_quoting.h"
 #include "cli/setup/leader_wait.h"
 #include "cli/setup/node_service.h"
 #include "http_client/get.h"
@@ -188,12 +189,25 @@ class Completion {
     if (auto closed = *is_open ? node_.require_invitations() : base::Result<void>(); !closed) {
       return closed;
     }
+    warn_about_earlier_invitations();
     const auto code = node_.create_invitation();
     if (!code) {
       return std::unexpected(code.error());
     }
     summary_.admin_link = summary_.url + "#/invite/" + *code;
     return {};
+  }
+
+  // While the chat has no accounts, any invitation makes its first user the admin. Earlier invitations are
+  // not revoked automatically, because the operator may already have passed one on.
+  void warn_about_earlier_invitations() {
+    for (const std::uint64_t id : node_.invitation_ids().value_or(std::vector<std::uint64_t>())) {
+      reporter_.warn({"EARLIER_INVITATION",
+                      fmt::format("an earlier invitation link is still valid, and whoever registers first "
+                                  "becomes the admin; if you lost that link, run `parley admin revoke {} "
+                                  "--data {}`",
+                                  id, base::quote_for_shell_if_needed(machine_.paths.data))});
+    }
   }
 
   // Records in the summary which kind of certificate the node uses. With ACME, this function may first wait
