@@ -62,6 +62,23 @@ test('an admin sets up the provider, and a first login creates an account and op
   ).toHaveCount(0);
 });
 
+test('the login screen offers the provider although no node responded while the page loaded', async ({
+  open,
+  consoles,
+}) => {
+  const { page, loginScreen } = await open({ serviceWorkers: 'block' });
+  const button = page.getByRole('button', { name: 'Log in with Acme' });
+  consoles.wasOffline = true; // Keeps the console errors for the aborted calls from failing the test.
+  await page.clock.install();
+  await page.route('**/GetRegistration', (route) => route.abort());
+  await Promise.all([page.waitForEvent('requestfailed'), page.reload()]);
+  await page.clock.fastForward(60_000); // The call stops retrying when its timeout has passed.
+  await expect(loginScreen).toBeVisible();
+  await expect(button).toBeHidden();
+  await page.unrouteAll();
+  await expect(button).toBeVisible();
+});
+
 test('faulty ID tokens are refused, and a rotated signing key is picked up', async ({ open, provider }) => {
   const chat = await open();
   const faults: [TokenChange, RegExp][] = [

@@ -111,18 +111,20 @@ function LoginOrRegister({ chat, logIn, ...form }: FormProps) {
   );
 }
 
-const kEmptyChatPoll_ms = 3_000;
+const kChatInfoPoll_ms = 3_000;
 
-// Loads the chat's information. While the chat has no accounts, the screen shows a welcome page in place of
-// the login form. During that time this hook polls, so that the login form appears without a reload once
-// somebody has created an account.
+// Loads the chat's information, and polls in two cases:
+// - While the chat has no accounts, the screen shows a welcome page in place of the login form. The form must
+//   appear without a reload once somebody has created an account.
+// - Until a node has responded, the screen uses defaults, and so lacks the button for single sign-on.
 function useChatInfo(accountLink: AccountLink | null): ChatInfo {
   const { access } = useView().app;
   const [polls, setPolls] = useState(0);
   const chat = useQuery(() => access.chatInfo(), [accountLink, polls]);
   useEffect(() => {
-    if (!chat?.hasNoAccounts) return undefined;
-    const timer = setTimeout(() => setPolls((count) => count + 1), kEmptyChatPoll_ms);
+    const isLoaded = access.chat.peek() !== undefined;
+    if (!chat || (isLoaded && !chat.hasNoAccounts)) return undefined;
+    const timer = setTimeout(() => setPolls((count) => count + 1), kChatInfoPoll_ms);
     return () => clearTimeout(timer);
   }, [chat]);
   return chat ?? access.chat.value ?? { registration: 'open', hasNoAccounts: false, name: '' };
