@@ -77,11 +77,11 @@ parley_library(parley_gateway
     server/http1_connection.cc
     server/http2_connection.cc
     server/http2_stream.cc
-    server/https_redirect.cc
+    server/https_redirect_on_http_port.cc
+    server/https_redirect_on_tls_port.cc
     server/join_token_handler.cc
     server/join_token_redeemer.cc
     server/listener.cc
-    server/redirect_port.cc
     server/tls_acceptor.cc
     web/download_headers.cc
     web/file_downloads.cc

@@ -10,8 +10,8 @@
 #include "gateway/monitoring/metrics.h"
 #include "gateway/net/event_loop.h"
 #include "gateway/router.h"
+#include "gateway/server/https_redirect_on_http_port.h"
 #include "gateway/server/listener.h"
-#include "gateway/server/redirect_port.h"
 
 namespace parley::gateway {
 namespace {

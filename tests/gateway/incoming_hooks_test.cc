@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "gateway/server/https_redirect.h"
+#include "gateway/server/https_redirect_on_tls_port.h"
 #include "gateway/web/incoming_hooks.h"
 #include "tests/gateway/gateway_fixture.h"
 #include "tests/gateway/raw_http2.h"

@@ -24,7 +24,7 @@
 #include "gateway/rpc/connect_protocol.h"
 #include "gateway/server/http1_connection.h"
 #include "gateway/server/http2_connection.h"
-#include "gateway/server/https_redirect.h"
+#include "gateway/server/https_redirect_on_tls_port.h"
 #include "gateway/server/join_token_handler.h"
 #include "gateway/server/join_token_redeemer.h"
 #include "gateway/server/tls_acceptor.h"

@@ -1,4 +1,4 @@
-#include "gateway/server/https_redirect.h"
+#include "gateway/server/https_redirect_on_tls_port.h"
 
 #include <algorithm>
 

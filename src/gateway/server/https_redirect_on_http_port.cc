@@ -1,10 +1,10 @@
-#include "gateway/server/redirect_port.h"
+#include "gateway/server/https_redirect_on_http_port.h"
 
 #include <algorithm>
 
 #include "gateway/http/request_errors.h"
 #include "gateway/rpc/connect_protocol.h"
-#include "gateway/server/https_redirect.h"
+#include "gateway/server/https_redirect_on_tls_port.h"
 
 namespace parley::gateway {
 
