@@ -65,6 +65,7 @@ parley_library(parley_chat
     model/session_token.cc
     query/delivery_rules.cc
     query/delivery_scan.cc
+    query/direct_unread_counts.cc
     query/encoded_message_cache.cc
     query/message_selection.cc
     query/page_token.cc
