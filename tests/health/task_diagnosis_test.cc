@@ -112,7 +112,8 @@ TEST(TaskDiagnosis, AFailedBackupIsAnErrorOnlyWithoutARecentGoodOne) {
 TEST(TaskDiagnosis, BackupsThatWaitForAnUpgradeAreNotReportedAsAFailedAttempt) {
   BackupState backups = daily_backup(kDay);
   backups.last_good_unix_s = 0;
-  // Nodes of earlier releases send this sentence too, so the test spells it out.
+  // Earlier releases send exactly this text. The literal makes the test fail if kBackupsWaitForUpgrade
+  // changes.
   backups.last_error = "scheduled backups begin once every node runs a release that supports them";
   EXPECT_THAT(lines_for({.backups = backups}),
               AllOf(StartsWith("wrong"), HasSubstr(backups.last_error), ::testing::Not(HasSubstr("failed"))));

@@ -143,14 +143,15 @@ void Notifier::notify_of_awaited_items() {
     if (item.kind() == v1::ACTIVITY_KIND_THREAD || awaited_positions_.erase(item.order_id()) == 0) {
       continue;
     }
-    // Skip the item of a muted @all even if the message now names this account. In that case an edit has
-    // added the name, and the item of that edit causes the notification.
+    // In a muted room, an item for @all never notifies. If an edit has since added this account's name, that
+    // edit has an item of its own, and notifying here too would show the message twice.
     if (item.kind() == v1::ACTIVITY_KIND_ALL && is_muted(item.message().room_id())) {
       continue;
     }
     v1::Message message = item.message();
     if (item.kind() == v1::ACTIVITY_KIND_MENTION && message.details().mentions_all()) {
-      // Restore the mention that the API omits from a message with @all.
+      // The API leaves `mentioned_ids` empty for a message with @all. The item shows that the message also
+      // names this account, so add the account's id for should_notify().
       message.mutable_details()->add_mentioned_ids(account_id_);
     }
     notify_if_wanted(message);
