@@ -46,6 +46,16 @@ NodeState to_node_state(const v1::GetStatusResponse& status) {
   return state;
 }
 
+std::vector<std::uint64_t> to_invitation_ids(const v1::ListLinksResponse& response) {
+  std::vector<std::uint64_t> ids;
+  for (const v1::Link& link : response.links()) {
+    if (link.resets().empty()) {
+      ids.push_back(link.id());
+    }
+  }
+  return ids;
+}
+
 }  // namespace
 
 const MemberState* NodeState::find(base::NodeId member) const {
@@ -86,15 +96,7 @@ base::Result<void> LocalNode::require_invitations() const {
 
 base::Result<std::vector<std::uint64_t>> LocalNode::invitation_ids() const {
   return call_local_node<v1::ListLinksResponse>(data_folder_, stop_, v1::ListLinksRequest(),
-                                                [](const auto& response) {
-                                                  std::vector<std::uint64_t> ids;
-                                                  for (const v1::Link& link : response.links()) {
-                                                    if (link.resets().empty()) {
-                                                      ids.push_back(link.id());
-                                                    }
-                                                  }
-                                                  return ids;
-                                                });
+                                                &to_invitation_ids);
 }
 
 base::Result<std::string> LocalNode::create_invitation() const {
