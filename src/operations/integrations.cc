@@ -151,7 +151,7 @@ v1::GetHealthResponse Integrations::findings() {
   if (!bytes && bytes.error().code != base::Code::unimplemented) {
     *response.add_findings() = to_message(health::Finding{
         kUncheckedDeliverySubject, health::Health::warning,
-        "pushes and calls to hooks were not checked, because the leader did not report on them in time",
+        "pushes and calls to hooks were not checked, because the leader did not report on them",
         "check again; if this warning stays, see the leader's log"});
   }
   return response;

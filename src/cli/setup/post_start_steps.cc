@@ -202,11 +202,12 @@ class Completion {
   // not revoked automatically, because the operator may already have passed one on.
   void warn_about_earlier_invitations() {
     for (const std::uint64_t id : node_.invitation_ids().value_or(std::vector<std::uint64_t>())) {
-      reporter_.warn({"EARLIER_INVITATION",
-                      fmt::format("an earlier invitation link is still valid, and whoever registers first "
-                                  "becomes the admin; if you lost that link, run `parley admin revoke {} "
-                                  "--data {}`",
-                                  id, base::quote_for_shell_if_needed(machine_.paths.data))});
+      reporter_.warn(
+          {"EARLIER_INVITATION",
+           fmt::format("an earlier invitation link is still valid, and the first person to register "
+                       "becomes the admin; if you lost that link, run `parley admin revoke {} "
+                       "--data {}`",
+                       id, base::quote_for_shell_if_needed(machine_.paths.data))});
     }
   }
 
