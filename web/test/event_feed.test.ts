@@ -13,7 +13,7 @@ import { TabGroup } from '../src/model/connection/leader_tab_election';
 import type { Connection } from '../src/model/contract/app';
 import { ConversationTimeline } from '../src/model/messages/timeline';
 import { asInstanceOf, bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
-import { FakeCluster, refusal } from './fake_cluster';
+import { FakeCluster, refusal, type FakeNode } from './fake_cluster';
 
 let cluster: FakeCluster;
 let browser: FakeBrowser;
@@ -248,13 +248,57 @@ test('the stream moves from a minority node to a writable one without a gap or a
   expect(kinds).toEqual(['live']); // The interruption was too brief to be reported.
 });
 
-test('behind a load balancer, the stream leaves a minority node although all other calls succeed', async () => {
-  const [minority, unreachable, majority] = [cluster.node(0), cluster.node(1), cluster.node(2)];
+// Makes `node` stop applying entries, as if its disk were stalled. The node still accepts writes.
+const fallBehind = (node: FakeNode): void => {
+  node.appliedTo = cluster.position;
+  node.age_ms = 6_000;
+};
+const cutOff = (node: FakeNode): void => {
+  node.writable = false;
+};
+
+test('the stream moves from a writable node that is far behind to one that is up to date', async () => {
+  const tab = openTab();
+  await tab.signIn('alice');
+  const timeline = await tab.open('bob');
+  await until(() => cluster.streams.get(cluster.node(0).origin) === 1);
+  const kinds = kindsOf(tab);
+  cluster.change(() => {
+    fallBehind(cluster.node(0));
+    fallBehind(cluster.node(1));
+  });
+  cluster.sendFrom('bob', 'alice', 'only the third node has this');
+  await until(() => bodies(timeline).join() === 'only the third node has this');
+  expect(cluster.streams.get(cluster.node(2).origin)).toBe(1);
+  expect(cluster.node(1).calls).not.toContain('watch');
+  expect(kinds).toEqual(['live']);
+});
+
+test('the stream stays at a slow single server, although its status calls time out', async () => {
+  cluster = new FakeCluster(1);
+  cluster.addPerson('alice');
+  browser = FakeBrowser.of(cluster);
+  await openTab().signIn('alice');
+  const server = cluster.node(0);
+  await until(() => cluster.streams.get(server.origin) === 1);
+  let statusCalls = 0;
+  cluster.onCall = (_, name) => (name === 'getStatus' ? new Promise(() => ++statusCalls) : undefined);
+  cluster.change(() => fallBehind(server));
+  await until(() => statusCalls >= 2);
+  expect(server.calls.filter((call) => call === 'watch')).toHaveLength(1);
+});
+
+test.each([
+  ['a minority node', cutOff],
+  ['a node that is far behind', fallBehind],
+])('behind a load balancer, the stream leaves %s although all other calls succeed', async (_, fail) => {
+  const [failing, unreachable, healthy] = [cluster.node(0), cluster.node(1), cluster.node(2)];
   unreachable.state = 'down';
   // The browser can reach only the load balancer's address. The load balancer sends new requests to the first
-  // node while that node is writable, and to the third node after that.
-  const balancer = minority.origin;
-  const backend = () => cluster.transport((minority.writable ? minority : majority).origin);
+  // node until that node fails, and to the third node after that.
+  const balancer = failing.origin;
+  let target = failing;
+  const backend = () => cluster.transport(target.origin);
   browser = new FakeBrowser(
     (origin) =>
       origin === balancer
@@ -265,13 +309,12 @@ test('behind a load balancer, the stream leaves a minority node although all oth
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
-  await until(() => cluster.streams.get(minority.origin) === 1);
-  cluster.change(() => {
-    minority.writable = false;
-  });
+  await until(() => cluster.streams.get(failing.origin) === 1);
+  cluster.change(() => fail(failing));
+  target = healthy;
   cluster.sendFrom('bob', 'alice', 'on the other side');
   await until(() => bodies(timeline).join() === 'on the other side');
-  expect(cluster.streams.get(majority.origin)).toBe(1);
+  expect(cluster.streams.get(healthy.origin)).toBe(1);
 });
 
 test('while no node has a majority, the stream stays open and the nodes are polled', async () => {

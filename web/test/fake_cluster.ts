@@ -65,6 +65,7 @@ export interface FakeNode {
   reportedWritable?: boolean;
   responsesToLose: number; // This many of the next sends are executed, but their responses are lost.
   appliedTo: bigint | undefined; // If set, the node lags and has applied nothing after this position.
+  age_ms?: number; // If set, the node reports that its data is this old.
   calls: string[];
   staleReads: number; // Counts stale reads of messages, conversations and unread counts.
 }
@@ -289,7 +290,7 @@ export class FakeCluster {
     return {
       position: this.appliedBy(node),
       clusterId: this.clusterId,
-      ...(node.writable ? { ageMs: 0 } : { ageMs: 4_000 }),
+      ageMs: node.age_ms ?? (node.writable ? 0 : 4_000),
     } satisfies Partial<AsOf>;
   }
 

@@ -21,6 +21,14 @@ import type { TabMessage, TabGroup } from './leader_tab_election';
 
 const kProbeEvery_ms = 500;
 const kProbeTimeout_ms = 1_500;
+// The stream's node is "far behind" once its data is this old. For example, a node that cannot apply entries still
+// forwards writes to the leader, but sends no events for them.
+const kFarBehindAge_ms = 6_000;
+// The stream leaves a node that is far behind only for a node whose data is younger than this. Otherwise the stream
+// would keep switching between nodes that are all slow.
+const kUpToDateAge_ms = 3_000;
+// A node can be far behind because the whole cluster is overloaded, so the search for a better node polls less often.
+const kProbeWhileBehindEvery_ms = 2_000;
 const kFailoverGrace_ms = 1_000;
 const kFirstStreamTimeout_ms = 4_000;
 const kReplay_ms = 10_000;
@@ -57,8 +65,8 @@ export class EventFeed implements WatchHandler {
   readonly #lifetime = new AbortController();
   readonly #stopWatching: (() => void)[] = [];
   #probe: AbortController | undefined;
-  // Whether, since the stream's last heartbeat, a probe of the stream's own address has reported `writable`.
-  #hasProbedWritable = false;
+  // Whether, since the stream's last heartbeat, a probe has found a usable node at the stream's own address.
+  #hasProbedUsable = false;
   readonly #hasStart = signal(false);
   #failoverTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #writable = signal(true);
@@ -177,25 +185,28 @@ export class EventFeed implements WatchHandler {
     this.#failoverTimer = undefined;
     this.#watch?.stop();
     this.#watch = undefined;
-    this.#probe?.abort();
-    this.#probe = undefined;
+    this.#endProbe();
   }
 
   onConnected(node: string): void {
     this.#node = node;
     this.#connected_ms = Date.now();
-    this.#hasProbedWritable = false;
+    this.#hasProbedUsable = false;
   }
 
   onResponse(response: WatchResponse, after: bigint): void {
     if (response.event.case === 'heartbeat') {
-      const { writable } = response.event.value;
+      const { writable, asOf } = response.event.value;
+      const isUsable = writable && (asOf?.ageMs ?? Infinity) < kFarBehindAge_ms;
       if (writable) this.#markLive();
       else this.#markReadOnly();
+      if (isUsable) this.#endProbe();
+      else this.#beginProbe();
       // If the heartbeat contradicts a probe of the same address, that address is a load balancer, and the
-      // stream's node is cut off while another node is not. Reopen the stream, so that it can reach that node.
-      if (!writable && this.#hasProbedWritable) this.#watch?.switchNode();
-      this.#hasProbedWritable = false;
+      // stream's node is cut off or far behind while another node is not. Reopen the stream, so that it can reach
+      // that node.
+      if (!isUsable && this.#hasProbedUsable) this.#watch?.switchNode();
+      this.#hasProbedUsable = false;
       // Send the connection state to the other tabs even if it is unchanged. A tab whose calls have failed
       // may have set its own connection state to 'reconnecting', and this message corrects that.
       this.#tabs.post({ kind: 'connection', connection: this.#state.peek() });
@@ -247,16 +258,20 @@ export class EventFeed implements WatchHandler {
   }
 
   // If a call finds that the node which serves the stream is down, move the stream now instead of waiting for
-  // its timeout.
+  // its timeout. A node that is far behind may merely be slow, so the stream stays there until a probe has found
+  // a better node.
   onNodeFailed(node: string): void {
-    if (node === this.#node) this.#watch?.switchNode();
+    if (node === this.#node && !this.#isFarBehind) this.#watch?.switchNode();
+  }
+
+  // In the state 'live', the only reason to probe is that the stream's node is far behind.
+  get #isFarBehind(): boolean {
+    return this.#probe !== undefined && this.#state.peek().kind === 'live';
   }
 
   #markLive(): void {
     clearTimeout(this.#failoverTimer);
     this.#failoverTimer = undefined;
-    this.#probe?.abort();
-    this.#probe = undefined;
     this.#writable.value = true;
     const now = this.#state.peek();
     if (now.kind !== 'live' || now.node !== this.#node)
@@ -271,15 +286,18 @@ export class EventFeed implements WatchHandler {
     this.#beginProbe();
   }
 
-  // While writes are failing, polls the status of each node in turn. This notices a recovery sooner than the
-  // heartbeats, which come every two seconds. It also finds a node on the majority's side of a partition.
+  // Polls the status of each node in turn, while writes are failing or the stream's node is far behind. This
+  // notices a recovery sooner than the heartbeats, which come every two seconds. It also finds a node that is up to
+  // date and on the majority's side of a partition.
   #beginProbe(): void {
     if (this.#probe) return;
     const probe = new AbortController();
     this.#probe = probe;
     void (async () => {
-      for (let round = 0; !probe.signal.aborted && !this.#lifetime.signal.aborted; ++round) {
-        await pause(kProbeEvery_ms, probe.signal);
+      // Start at a random node, so that the browsers of one node do not all move to the same other node.
+      let round = Math.floor(Math.random() * this.#caller.nodes.count);
+      for (; !probe.signal.aborted && !this.#lifetime.signal.aborted; ++round) {
+        await pause(this.#isFarBehind ? kProbeWhileBehindEvery_ms : kProbeEvery_ms, probe.signal);
         const origins = this.#caller.nodes.origins();
         const node = origins[round % origins.length];
         if (node === undefined || probe.signal.aborted || !this.#platform.isOnline()) continue;
@@ -297,15 +315,28 @@ export class EventFeed implements WatchHandler {
     })();
   }
 
+  #endProbe(): void {
+    this.#probe?.abort();
+    this.#probe = undefined;
+  }
+
   #onProbed(node: string, status: GetStatusResponse): void {
     const now = this.#state.peek();
+    if (this.#isFarBehind) {
+      if (!status.writable || (status.asOf?.ageMs ?? Infinity) >= kUpToDateAge_ms) return;
+      this.#endProbe();
+      if (node === this.#node) this.#hasProbedUsable = true;
+      else this.#watch?.switchNode();
+      return;
+    }
     if (!status.writable) {
       if (now.kind === 'reconnecting' || now.kind === 'read_only') this.#markReadOnly();
       return;
     }
     if (now.kind === 'read_only' && node === this.#node) {
-      this.#hasProbedWritable = true;
+      this.#hasProbedUsable = true;
       this.#markLive();
+      this.#endProbe();
       return;
     }
     this.#writable.value = true;
