@@ -17,6 +17,7 @@ parley_library(parley_node
     apply/copy_pace.cc
     apply/live_state_file.cc
     apply/reader_pool.cc
+    apply/search_queue.cc
     apply/searcher.cc
     apply/state_comparison.cc
     apply/state_verdict.cc

@@ -13,6 +13,7 @@ parley_test(node_unit_test
     apply/applier_test.cc
     apply/reader_pool_test.cc
     apply/search_purge_schedule_test.cc
+    apply/search_queue_test.cc
     apply/state_verdict_test.cc
     core/core_inbox_test.cc
     core/core_loop_test.cc

@@ -26,23 +26,22 @@ Searcher::Searcher(const LiveStateFile& file, const ApplyProgress& progress, Por
     : file_(file),
       progress_(progress),
       ports_(std::move(ports)),
-      queue_("searches", kMaxQueuedSearches),
+      queue_(kMaxQueuedSearches),
       index_(file.path_of(kSearchFile)),
       thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 void Searcher::submit(PendingSearch search) {
-  if (!queue_.try_push(std::move(search))) {
-    // NOLINTNEXTLINE(bugprone-use-after-move): a full queue leaves it untouched
-    search.done(
+  if (auto rejected = queue_.push(std::move(search))) {
+    rejected->done(
         std::unexpected(base::refused(base::Code::resource_exhausted, "OVERLOADED",
                                       "This node is busy: too many searches are queued. Try again.")));
   }
 }
 
 void Searcher::stop() {
-  queue_.close();
+  std::vector<PendingSearch> waiting = queue_.close();
   thread_ = {};
-  for (PendingSearch& search : queue_.pop_all()) {
+  for (PendingSearch& search : waiting) {
     search.done(
         std::unexpected(base::refused(base::NodeProblem::shutting_down, "This node is shutting down.")));
   }
@@ -59,12 +58,10 @@ void Searcher::run(const std::stop_token& stop) {
   // Set when a search got incomplete results. New messages are then indexed even if the node is busy.
   bool must_catch_up = false;
   while (!stop.stop_requested()) {
-    for (PendingSearch& search :
-         queue_.pop_all_until(has_work || is_purge_due() ? Clock::now() : next_poll)) {
-      search.deadline = stop.stop_requested() ? Deadline() : search.deadline;
-      auto found = run_search(search);
+    if (auto search = queue_.pop_until(has_work || is_purge_due() ? Clock::now() : next_poll)) {
+      auto found = run_search(*search);
       must_catch_up = must_catch_up || (found && !found->is_complete);
-      search.done(std::move(found));
+      search->done(std::move(found));
     }
     if (Clock::now() >= next_poll) {
       next_poll = Clock::now() + kIndexPollInterval;

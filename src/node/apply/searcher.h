@@ -7,19 +7,20 @@
 // the remaining messages afterwards, even on a busy node.
 //
 // Any thread may call submit(). A search's callback normally runs on the search thread. If submit() or stop()
-// fails the search, the callback runs on the thread that called that method.
+// fails the search, the callback runs on the thread that called that method. When the queue is full, submit()
+// may fail an earlier search instead of the new one (see SearchQueue).
 #pragma once
 
 #include <functional>
 #include <memory>
 #include <thread>
 
-#include "base/threads/bounded_queue.h"
 #include "chat/search/search_index.h"
 #include "node/api/chat_node.h"
 #include "node/apply/applier.h"
 #include "node/apply/live_state_file.h"
 #include "node/apply/search_purge_schedule.h"
+#include "node/apply/search_queue.h"
 
 namespace parley::node {
 
@@ -54,7 +55,7 @@ class Searcher {
   const LiveStateFile& file_;
   const ApplyProgress& progress_;
   const Ports ports_;
-  base::BoundedQueue<PendingSearch> queue_;
+  SearchQueue queue_;
   // The following fields, except thread_, are used only on the search thread.
   chat::SearchIndex index_;
   std::unique_ptr<chat::Reader> reader_;
