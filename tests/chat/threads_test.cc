@@ -66,6 +66,19 @@ TEST_F(Threads, AuthorsAndMentionedMembersFollowUntilTheyUnfollow) {
   EXPECT_TRUE(follows(dan_));
 }
 
+TEST_F(Threads, OnlyReadingTheThreadCountsAsReadingAThreadOnlyReply) {
+  using Names = std::vector<std::string>;
+  const auto readers_of = [this](MessageId id) { return harness_.read().message(bob_.id, id)->read_by; };
+  const MessageId thread_only = reply(bob_, first_);
+  const MessageId also_in_room = post(bob_, {.thread = first_, .also_to_room = true});
+  expect_done<SetMemberState>(dan_, room_, also_in_room);
+  EXPECT_EQ(readers_of(also_in_room), Names{"dan"});
+  EXPECT_EQ(readers_of(thread_only), Names{});
+
+  expect_done<MarkThreadRead>(ann_, first_, thread_only);
+  EXPECT_EQ(readers_of(thread_only), Names{"ann"});
+}
+
 TEST_F(Threads, TheItemIsUnreadWhileRepliesFromOthersAreUnread) {
   const auto state = [this] {
     const ActivityItem item = activity(dan_).at(0);

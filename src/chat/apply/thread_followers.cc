@@ -7,7 +7,7 @@ namespace parley::chat {
 
 std::optional<FollowerRow> ThreadFollowers::find(const MembershipKey& member) {
   const auto row = store_.threads.find_follower(thread_, member.account);
-  return row && row->is_following && row->joined_at == member.joined_at ? row : std::nullopt;
+  return row && row->is_current_for(member.joined_at) ? row : std::nullopt;
 }
 
 std::optional<FollowerRow> ThreadFollowers::follow(const MembershipKey& member, MessageId read_up_to) {
@@ -42,7 +42,7 @@ bool ThreadFollowers::unfollow(const MembershipKey& member) {
   if (const auto item = items_.find(member, thread_, true)) {
     items_.erase(*item);
   }
-  return stored && stored->is_following && stored->joined_at == member.joined_at;
+  return stored && stored->is_current_for(member.joined_at);
 }
 
 void ThreadFollowers::on_reply(const MembershipKey& sender, MessageId reply) {

@@ -123,7 +123,7 @@ std::optional<MessageId> DeliveryRules::thread_read_position(MessageId thread, c
   const RoomMembership& membership = member.membership;
   return find_or_look_up(thread_read_positions_, {thread, membership.account}, [&] {
     const auto row = store_.threads.find_follower(thread, membership.account);
-    const bool follows = row && row->is_following && row->joined_at == membership.joined_at;
+    const bool follows = row && row->is_current_for(membership.joined_at);
     return follows ? std::optional(row->read_up_to) : std::nullopt;
   });
 }

@@ -155,8 +155,7 @@ base::Result<ThreadView> Reader::thread(AccountId caller, MessageId id) {
     }
     const auto membership = store.rooms.find_membership(first->conversation, caller);
     const auto follower = store.threads.find_follower(first->id, caller);
-    const bool is_following =
-        membership && follower && follower->is_following && follower->joined_at == membership->joined_at;
+    const bool is_following = membership && follower && follower->is_current_for(membership->joined_at);
     return ThreadView{*std::move(first), is_following, is_following ? follower->read_up_to : MessageId()};
   });
 }

@@ -14,6 +14,16 @@
 namespace parley::chat {
 namespace {
 
+// Returns how far the member has read `thread`, or the room itself if `thread` is none. Only a thread's
+// followers have a read position in it, so the result is none for other members.
+MessageId read_position(Store& store, const RoomMembership& membership, MessageId thread) {
+  if (thread.is_none()) {
+    return membership.read_up_to;
+  }
+  const auto follower = store.threads.find_follower(thread, membership.account);
+  return follower && follower->is_current_for(membership.joined_at) ? follower->read_up_to : MessageId();
+}
+
 std::string page_scope_text(Store& store, AccountId caller, const MessageQuery& query) {
   std::string text = "messages";
   base::append_le(text, caller.value());
@@ -127,11 +137,12 @@ base::Result<MessageWithHistory> Reader::message(AccountId caller, MessageId id,
       return std::unexpected(error_of(Verdict::no_such_message));
     }
     MessageWithHistory result{to_message(store, *row, caller), store.details.earlier_texts(id)};
+    const MessageId thread = is_thread_only(row->location.lane) ? store.threads.thread_of(id) : MessageId();
     for (const RoomMembership& membership :
          store.rooms.memberships_in(row->location.conversation, {}, kNoRowLimit)) {
       // A member who joined after the message was sent does not count: their read position started beyond it.
-      const bool has_read = membership.joined_at.value() < id.value() && membership.read_up_to >= id &&
-                            membership.account != row->sender;
+      const bool has_read = membership.joined_at.value() < id.value() && membership.account != row->sender &&
+                            read_position(store, membership, thread) >= id;
       if (has_read && ++result.read_by_count <= base::kMaxNamesShown) {
         result.read_by.push_back(store.name_of(membership.account));
       }

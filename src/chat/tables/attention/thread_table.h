@@ -50,6 +50,10 @@ struct FollowerRow {
   MessageId read_up_to;
 
   [[nodiscard]] MembershipKey member() const { return {room, account, joined_at}; }
+  // Whether the account follows the thread under the room membership that began at `member_since`.
+  [[nodiscard]] bool is_current_for(Position member_since) const {
+    return is_following && joined_at == member_since;
+  }
 };
 
 class ThreadTable {
