@@ -90,7 +90,7 @@ Parsed<void> fill_delivery(const Settings& settings, Options& options) {
   // These settings have other purposes, so it is not an error if neither is a usable contact.
   for (const std::string& text :
        {find_setting(settings, "acme-email").text, base::url_of(options.advertise_http)}) {
-    if (auto contact = web_push::Contact::parse(text)) {
+    if (auto contact = web_push::Contact::parse(text); contact && !contact->is_at_private_domain()) {
       options.push_contact = *std::move(contact);
       break;
     }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/net/private_domain.h"
 #include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 #include "base/text/trim_and_split.h"
@@ -74,7 +75,8 @@ std::expected<Contact, std::string> Contact::parse(std::string_view text) {
                     "but it is at \"{}\"",
                     parts->host));
   }
-  return Contact(std::move(parts->uri));
+  return Contact(std::move(parts->uri),
+                 base::private_domain_suffix(base::to_lower_ascii(parts->host)).has_value());
 }
 
 }  // namespace parley::web_push

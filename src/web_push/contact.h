@@ -21,11 +21,16 @@ class Contact {
 
   // Begins with "mailto:" or "https://".
   [[nodiscard]] const std::string& uri() const { return uri_; }
+  // Whether the address is at a private domain such as "chat.lan". parse() accepts some such domains, so that
+  // a node whose `push-contact` already uses one still starts.
+  [[nodiscard]] bool is_at_private_domain() const { return is_at_private_domain_; }
 
  private:
-  explicit Contact(std::string uri) : uri_(std::move(uri)) {}
+  Contact(std::string uri, bool is_at_private_domain)
+      : uri_(std::move(uri)), is_at_private_domain_(is_at_private_domain) {}
 
   std::string uri_;
+  bool is_at_private_domain_;
 };
 
 }  // namespace parley::web_push

@@ -95,6 +95,9 @@ TEST(OperationsOptions, ThePushContactIsTheFirstUsableAddress) {
   EXPECT_EQ(contact_of(with_acme({"--acme-email", "ann@example.org"})), "mailto:ann@example.org");
   EXPECT_THAT(contact_of(with_acme()), ::testing::StartsWith("https://chat.example.org"));
   EXPECT_EQ(contact_of({}), "none");
+  EXPECT_EQ(contact_of({"--advertise-http", "https://chat.lan"}), "none");
+  EXPECT_EQ(contact_of({"--push-contact", "ann@office.lan"}), "mailto:ann@office.lan")
+      << "earlier releases accepted this contact, so the node must still start";
 }
 
 TEST(OperationsOptions, TheSettingsFileConfiguresBackups) {

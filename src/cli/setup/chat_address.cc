@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "base/net/listen_address.h"
+#include "base/net/private_domain.h"
 #include "base/text/ascii.h"
 #include "base/text/ascii_case.h"
 #include "base/text/parse_decimal.h"
@@ -159,12 +160,8 @@ std::string why_not_public(const std::string& host) {
   if (!host.contains('.')) {
     return host + " is not a name in the public DNS";
   }
-  for (const std::string_view ending :
-       {".localhost", ".local", ".localdomain", ".lan", ".internal", ".intranet", ".private", ".corp",
-        ".home", ".home.arpa", ".test", ".example", ".invalid"}) {
-    if (host.ends_with(ending)) {
-      return fmt::format("names that end in {} exist only in private networks", ending);
-    }
+  if (const auto suffix = base::private_domain_suffix(host)) {
+    return fmt::format("names that end in {} exist only in private networks", *suffix);
   }
   return {};
 }
