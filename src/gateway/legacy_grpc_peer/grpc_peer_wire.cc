@@ -220,9 +220,15 @@ void OutboundGrpcWire::flush() {
       });
     }
   }
-  if (was_full_ && !is_full() && owner_ != nullptr) {
+  if (was_full_ && !is_full()) {
     was_full_ = false;
-    owner_->on_writable();
+    // Post the notification, so that a long backlog cannot keep the loop from serving other sockets.
+    // FrameWire::flush() explains how a direct call would cause that.
+    loop_.post([self = shared_from_this()] {
+      if (self->owner_ != nullptr) {
+        self->owner_->on_writable();
+      }
+    });
   }
 }
 
