@@ -13,6 +13,7 @@
 #include "gateway/http/http1_parser.h"
 #include "gateway/rpc/connect_protocol.h"
 #include "tests/gateway/gateway_fixture.h"
+#include "tests/support/captured_log.h"
 
 namespace parley::test {
 namespace {
@@ -310,6 +311,16 @@ TEST_F(RejectedConnectionLimit, FurtherConnectionsAreClosedWithoutResponse) {
   EXPECT_EQ(accepted.front()->round_trip("GET", "/healthz").status, 200);
   accepted.clear();
   EXPECT_TRUE(wait_until([this] { return round_trip("GET", "/healthz").status == 200; }));
+}
+
+TEST_F(RejectedConnectionLimit, ReachingTheLimitIsLoggedOnce) {
+  const parley::testing::CapturedLog log;
+  std::vector<std::unique_ptr<HttpConnection>> connections;
+  for (const int expected_status : {200, 200, 200, 503, 503}) {
+    connections.push_back(std::make_unique<HttpConnection>("127.0.0.1", port()));
+    EXPECT_EQ(connections.back()->round_trip("GET", "/healthz").status, expected_status);
+  }
+  EXPECT_THAT(log.lines(), ::testing::ElementsAre(HasSubstr("the limit of 3 open connections")));
 }
 
 class RequestBodyBudget : public Limits {

@@ -46,8 +46,8 @@ constexpr std::size_t kMinChecksPerTick = 500;
 constexpr std::size_t kTicksToCheckAll = 10;
 // How long the listener stops accepting connections after accept() has run out of resources.
 constexpr auto kAcceptPause = std::chrono::milliseconds(200);
-constexpr auto kAcceptWarningInterval =
-    std::chrono::seconds(60);  // Minimum time between two warnings about accept().
+// The minimum time between two warnings about connections that could not be accepted.
+constexpr auto kAcceptWarningInterval = std::chrono::seconds(60);
 constexpr int kMaxAcceptsPerWakeup = 64;
 constexpr std::size_t kScratchBytes = 64UL * 1024;
 // The file descriptors that client connections may not use, so that they remain for the log, the state and
@@ -108,6 +108,7 @@ struct Listener::State {
   void on_plaintext(AcceptedSocket accepted, std::string_view first_bytes);
   void log_plaintext_client(const std::string& host) const;
   void on_accept_error(int error);
+  [[nodiscard]] bool take_due_warning();
   void remove_connection(std::uint64_t id);
   void switch_protocol(AcceptedSocket accepted, ConnectionProtocol protocol, std::string_view first_bytes);
   void reject_peer(std::unique_ptr<Socket> socket, const std::string& reply);
@@ -219,6 +220,10 @@ void Listener::State::add_connection(int socket, bool is_operator) {
       .id = next_id, .socket = std::make_unique<Socket>(loop, socket), .is_operator = is_operator};
   // An operator is exempt from the connection limit.
   const std::size_t open_connections = is_operator ? 0 : connections.size();
+  if (open_connections >= connection_limit && take_due_warning()) {
+    spdlog::warn("rejecting new connections, because the limit of {} open connections has been reached",
+                 connection_limit);
+  }
   if (open_connections >= connection_limit + context.limits.max_refused_connections) {
     // Close the socket without an error response. Sending one keeps a descriptor open for a while, and too
     // many rejected connections are open already.
@@ -304,10 +309,18 @@ void Listener::State::on_accept_error(int error) {
     return;
   }
   accept_again_at = Clock::now() + kAcceptPause;
-  if (Clock::now() >= next_warning_at) {
-    next_warning_at = Clock::now() + kAcceptWarningInterval;
+  if (take_due_warning()) {
     spdlog::warn("temporarily unable to accept connections: {}", std::generic_category().message(error));
   }
+}
+
+// Returns true at most once per kAcceptWarningInterval. The caller must then log its warning.
+bool Listener::State::take_due_warning() {
+  if (Clock::now() < next_warning_at) {
+    return false;
+  }
+  next_warning_at = Clock::now() + kAcceptWarningInterval;
+  return true;
 }
 
 void Listener::State::remove_connection(std::uint64_t id) {
