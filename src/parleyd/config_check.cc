@@ -9,6 +9,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <expected>
+#include <optional>
+#include <system_error>
 
 #include "base/net/host_resolver.h"
 #include "base/os/read_file.h"
@@ -40,6 +42,17 @@ std::expected<void, std::string> check_operations_files(const Options& options,
     }
   }
   return {};
+}
+
+// Returns a warning if the data folder cannot be written. A missing folder is fine, because the node creates
+// it.
+std::optional<std::string> find_data_folder_problem(const std::string& folder) {
+  // Appending "/." makes the check fail with ENOTDIR if `folder` is an ordinary file.
+  if (::access((folder + "/.").c_str(), W_OK) == 0 || errno == ENOENT) {
+    return std::nullopt;
+  }
+  const std::string cause = std::generic_category().message(errno);
+  return fmt::format("--data: this user cannot write to the folder {}: {}", folder, cause);
 }
 
 }  // namespace
@@ -101,6 +114,9 @@ int check_config(const Options& options) {
   }
   for (const std::string& warning : collect_warnings(options)) {
     fmt::print(stderr, "warning: {}\n", warning);
+  }
+  if (const auto problem = find_data_folder_problem(options.data_folder)) {
+    fmt::print(stderr, "warning: {}\n", *problem);
   }
   fmt::print("good: {}\n", describe_node(options));
   return 0;
