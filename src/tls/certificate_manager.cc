@@ -113,7 +113,7 @@ Result<void> CertificateManager::renew_node_certificate(const CaSet& cas, std::i
 
 Result<bool> CertificateManager::refresh(std::int64_t now_unix_s) {
   const std::scoped_lock update(update_mutex_);
-  // Renew once a day. The absolute value also triggers a renewal after the clock was set back.
+  // Renew once a day, and also if the clock was set back to a day or more before the last renewal.
   if (!renewed_unix_s_ || std::abs(now_unix_s - *renewed_unix_s_) >= kDay_s) {
     if (const auto renewed = renew_node_certificate(cas(), now_unix_s); !renewed) {
       return std::unexpected(renewed.error());

@@ -20,8 +20,9 @@ enum class Relevance : std::uint8_t {
   obsolete,
 };
 
-// Decides whether `message` can still have an effect on `receiver`. `open_term` is the oldest term in which
-// any node may still take a step.
+// Decides whether `message` can still have an effect on `receiver`. `open_term` is the search's lower
+// bound on terms: the search skips every step that leaves the acting node in an older term (see
+// ClusterModel::open_term()).
 [[nodiscard]] Relevance relevance_of(const raft::Message& message, const NodeFacts& receiver,
                                      std::uint8_t open_term, const Bounds& bounds);
 

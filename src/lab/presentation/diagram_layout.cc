@@ -380,7 +380,8 @@ class LayoutBuilder {
   LabelPlacer placer_;
   LaneSides sides_{};
   // The indexes in RunRecord::events of the current step's messages that are marked Visibility::summarized.
-  // The diagram shows their number instead of an arrow for each of them.
+  // The diagram shows their number instead of an arrow for each of them. If there are many, it also draws a
+  // sample of them (see add_burst()).
   std::vector<std::size_t> summarized_;
   std::multimap<Duration, ArrowInFlight> in_flight_;  // By the time of arrival.
   // The event of the network message that was drawn last, so that the next arrow of the same broadcast can

@@ -1,5 +1,6 @@
 // GroupCommit decides when the writes that have accumulated are released as one batch. However small a batch
 // is, it costs each node one sync and several wake-ups and messages, so larger batches are cheaper per write.
+// LogWriteQueue does the other half of group commit: it stores several batches with one sync.
 //
 // Writes wait until the previous batch has finished, but never longer than kMaxBatchDelay. If there are many
 // writers (clients that write concurrently), the leader also waits until almost half of them have a write

@@ -45,7 +45,8 @@ struct MembershipPolicyLimits {
   std::uint64_t lives_ticks = 250;
   // A member that this leader has added must stay healthy and eligible to lead for this long before it can
   // become a voter. Other learners, such as a demoted voter that returns, can be promoted as soon as they
-  // have caught up.
+  // have caught up. decide_handover() also uses this value, as the base of its backoff for a voter that has
+  // lost leadership before.
   std::uint64_t settled_ticks = 100;
   // A voter that has been inactive for this long may be demoted. The leader adds up each voter's inactive
   // ticks. A node that loses leadership keeps these totals for its next term as leader, but discards them

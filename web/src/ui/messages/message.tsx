@@ -53,7 +53,8 @@ function timeAndStatus({ at, status }: ShownMessage, timeLabel = clockLabel) {
   );
 }
 
-// Shows what the message replies to: a quoted message, its thread, or both.
+// Shows what the message replies to: a quoted message, its thread, or both. Inside a thread, also marks a
+// reply that was sent to the conversation too.
 function replyContext({ message, active, actions, rules }: MessageProps) {
   const { replyTo, threadId, threadOnly } = message;
   const tab = active ? 0 : -1;
