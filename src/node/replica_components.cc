@@ -230,6 +230,7 @@ CoreLoopOptions ReplicaComponents::loop_options() const {
                         .client_address = options_.client_address,
                         .http_address = options_.http_address},
           .tick = options_.tick,
+          .apply_stall_timeout = options_.limits.apply.stall_timeout,
           .writes = {.no_leader_timeout = options_.limits.no_leader_timeout},
           .reads = {.no_leader_timeout = options_.limits.no_leader_timeout},
           .calls = {.no_leader_timeout = options_.limits.no_leader_timeout},

@@ -70,6 +70,12 @@ void RequestIntake::read(ReadMode mode, Deadline deadline, ReadCallback done) {
     fail(pending, base::Code::unavailable, "NOT_FOUNDED", "This node is not part of a cluster yet.");
     return;
   }
+  // A stale read would wait in the apply queue for as long as the stall lasts.
+  if (mode == ReadMode::stale && board_.is_apply_stalled()) {
+    fail(pending, base::NodeProblem::state_unreadable,
+         "This node cannot read its state, because its disk is not responding. Try another node.");
+    return;
+  }
   auto permit = Permit::try_acquire(read_permits_);
   if (!permit) {
     fail(pending, base::Code::resource_exhausted, "OVERLOADED",

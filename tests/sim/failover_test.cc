@@ -173,6 +173,30 @@ TEST(Failover, LeaderWithFullDiskStepsDownIfNoFollowerMakesProgress) {
   }
 }
 
+TEST(Failover, LeaderWhoseApplyThreadHangsHandsOver) {
+  for (std::uint64_t seed = 1; seed <= kSeeds / 100 + 1; ++seed) {
+    const ApplyHangResult result = run_apply_hang({.seed = seed}, HungNodes::leader, Duration(14'000'000));
+    ASSERT_TRUE(result.resigned_after) << "seed " << seed;
+    EXPECT_LT(*result.resigned_after, Duration(11'000'000)) << "seed " << seed;
+    EXPECT_TRUE(result.served_clients_during_hang) << "seed " << seed;
+    EXPECT_TRUE(result.has_recovered) << "seed " << seed;
+  }
+}
+
+TEST(Failover, LeaderStaysWhenItsApplyThreadPausesBriefly) {
+  const ApplyHangResult result = run_apply_hang({}, HungNodes::leader, Duration(8'000'000));
+  EXPECT_FALSE(result.resigned_after);
+  EXPECT_TRUE(result.has_recovered);
+}
+
+// While the hang lasts, no node is eligible to lead.
+TEST(Failover, ClusterRecoversAfterAllApplyThreadsHang) {
+  for (const std::uint32_t nodes : {1U, 3U}) {
+    EXPECT_TRUE(run_apply_hang({.nodes = nodes}, HungNodes::all, Duration(14'000'000)).has_recovered)
+        << nodes << " nodes";
+  }
+}
+
 TEST(Failover, FailingPreferredLeaderBacksOffAndOperatorTransferPersists) {
   const auto preferred = run_flaky_preferred_leader(1, 3);
   ASSERT_TRUE(preferred);

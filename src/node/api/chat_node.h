@@ -101,7 +101,8 @@ class BackupSink {
   // Returns true while earlier pieces are still unsent. The node then delays the next piece.
   [[nodiscard]] virtual bool is_backlogged() = 0;
   // Returns false if the receiver has gone away. `is_stale` is true if the read barrier before the backup
-  // failed, so the backup may lack the newest writes.
+  // failed, so the backup may lack the newest writes. While the state is being copied, the node passes empty
+  // pieces to check that the receiver is still there.
   [[nodiscard]] virtual bool on_piece(std::string bytes, base::Position position, bool is_stale) = 0;
   virtual void on_end(const base::Result<void>& end) = 0;
 };
@@ -184,6 +185,7 @@ struct NodeStatus {
   bool must_wipe_and_rejoin = false;
   std::string trouble;  // Tells the operator what this node cannot do now, and why. Empty if all is well.
   std::string alarm;    // Describes a problem that needs attention although the node works. May be empty.
+  bool is_apply_stalled = false;      // The apply thread hangs (rule 16).
   std::uint32_t differing_nodes = 0;  // Nodes whose state differed in the last state comparison.
   std::uint64_t missing_blobs = 0;    // Blobs that this node could not fetch when it last tried.
   BlobState blob_state = BlobState::current;

@@ -31,6 +31,7 @@ void StatusBoard::on_bootstrapped(const raft::BootstrapRecord& record) {
 
 void StatusBoard::publish(NodeStatus status, std::int64_t wall_unix_ms, SteadyTime at) {
   is_writable_.store(status.writable, std::memory_order_relaxed);
+  is_apply_stalled_.store(status.is_apply_stalled, std::memory_order_relaxed);
   const std::scoped_lock lock(mutex_);
   log_trouble(status, at);
   log_alarm_and_leader(status);

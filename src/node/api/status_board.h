@@ -28,6 +28,7 @@ class StatusBoard {
 
   [[nodiscard]] bool is_bootstrapped() const { return is_bootstrapped_.load(std::memory_order_acquire); }
   [[nodiscard]] bool is_writable() const { return is_writable_.load(std::memory_order_relaxed); }
+  [[nodiscard]] bool is_apply_stalled() const { return is_apply_stalled_.load(std::memory_order_relaxed); }
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] base::ClusterId cluster_id() const;
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const;
@@ -41,6 +42,7 @@ class StatusBoard {
   const std::string log_prefix_;
   std::atomic<bool> is_bootstrapped_{false};
   std::atomic<bool> is_writable_{false};
+  std::atomic<bool> is_apply_stalled_{false};
   mutable std::mutex mutex_;  // Guards the members below.
   NodeStatus status_;
   std::int64_t wall_unix_ms_ = 0;

@@ -94,6 +94,7 @@ bool Applier::apply_one(ApplyItem& item) {
 // Events are published before results are sent. Otherwise a watch that a client starts "from now", after its
 // write was acknowledged, could still show that write.
 void Applier::flush_results() {
+  progress_.steps.fetch_add(1, std::memory_order_relaxed);  // A long backlog of entries is not a stall.
   executed_since_flush_ = 0;
   publish_events();
   bool has_replied = false;
@@ -305,6 +306,7 @@ SteadyTime Applier::next_wakeup(SteadyTime now) const {
 
 void Applier::run_pending_work(SteadyTime now) {
   now_ = now;
+  progress_.steps.fetch_add(1, std::memory_order_relaxed);
   serve_ready_reads();
   const bool is_due = transaction_started_at_ && now - *transaction_started_at_ >= transaction_age_limit();
   if (state_ && (is_due || state_->is_background_checkpoint_done()) && commit()) {

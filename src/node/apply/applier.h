@@ -35,6 +35,10 @@
 
 namespace parley::node {
 
+// The apply thread counts as stalled if it takes no step for this long (see ApplyStallDetector). The value is
+// generous, because one step can include a whole checkpoint, which takes several seconds on a slow disk.
+inline constexpr std::chrono::milliseconds kApplyStallTimeout{10'000};
+
 struct ApplyLimits {
   // The longest time that an SQLite transaction stays open. A read can force an earlier commit. Long
   // transactions are cheaper, because a transaction writes each changed page only once. With short
@@ -43,6 +47,7 @@ struct ApplyLimits {
   std::uint64_t max_transaction_entries = 16'384;      // The most entries in one transaction.
   std::chrono::milliseconds first_reopen_delay{1000};  // The first delay before reopening a failed state.
   std::chrono::milliseconds purge_interval = kPurgeInterval;
+  std::chrono::milliseconds stall_timeout = kApplyStallTimeout;
 };
 
 // Values that the Applier publishes for other threads. Thread-safe.
@@ -67,6 +72,8 @@ struct ApplyProgress {
   // The size of the free pages in the state file. Deleting rows does not shrink the file, but SQLite reuses
   // these pages.
   std::atomic<std::uint64_t> reusable_bytes{0};
+  // Counts the apply thread's steps. Even an idle thread takes one step a second (see ApplyStallDetector).
+  std::atomic<std::uint64_t> steps{0};
 };
 
 // Replaces this node's state with the received snapshot in `file`.
@@ -160,7 +167,7 @@ class Applier {
   // position.
   void enqueue_reads(ReadyReads reads, SteadyTime now);
   void serve_stale_read(PendingRead read, SteadyTime now);
-  // Returns the latest time at which run_pending_work() must be called.
+  // Returns the latest time at which run_pending_work() must be called, which is at most a second away.
   [[nodiscard]] SteadyTime next_wakeup(SteadyTime now) const;
   // Does the work that is due:
   // - Serves the reads that have become possible.

@@ -59,6 +59,7 @@ CoreLoop::CoreLoop(raft::Core core, std::optional<raft::BootstrapRecord> record,
       snapshot_manager_(log_, ports, progress, snapshot_installer_, options_.retention,
                         options_.first_forward_id, now),
       apply_batcher_(ports, snapshot_installer_),
+      apply_stall_detector_(static_cast<std::uint64_t>(options_.apply_stall_timeout / options_.tick)),
       comparison_(
           log_, format_negotiation_, peer_sender(ports),
           [this](const raft::Member& member) { return peers_.has_recent_contact(member.id, now_); }, now),
@@ -153,7 +154,7 @@ void CoreLoop::handle(PendingWritePtr& write) {
 void CoreLoop::handle(PendingRead& read) {
   if (!health_.can_apply()) {
     fail(read, base::NodeProblem::state_failed,
-         "This node cannot apply committed entries: " + health_.apply.reason);
+         "This node cannot apply committed entries: " + health_.apply_problem());
     return;
   }
   if (rollback_detector_.is_rolled_back()) {
@@ -375,6 +376,7 @@ void CoreLoop::tick() {
   if (log_status_.is_leader) {
     clock_.retain_voters(log_.core().configuration());
   }
+  detect_apply_stall();
   log_.tick();
   if (const auto leader = log_.timed_out_leader()) {
     log_.on_connection_lost(*leader, membership_manager_.candidacies(), now_);
@@ -404,6 +406,14 @@ void CoreLoop::tick() {
     announcer_.tick(now_);
   }
   maintenance_.tick(log_status_, !write_batcher_.is_empty(), now_);
+}
+
+void CoreLoop::detect_apply_stall() {
+  apply_stall_detector_.tick(progress_.steps.load(std::memory_order_relaxed));
+  const bool is_stalled = apply_stall_detector_.is_stalled();
+  if (std::exchange(health_.is_apply_stalled, is_stalled) != is_stalled) {
+    on_health_changed();
+  }
 }
 
 void CoreLoop::tick_snapshots_and_comparison() {

@@ -21,6 +21,7 @@
 #include "node/apply/state_comparison.h"
 #include "node/core/address_announcer.h"
 #include "node/core/apply_batcher.h"
+#include "node/core/apply_stall_detector.h"
 #include "node/core/bootstrap_driver.h"
 #include "node/core/core_events.h"
 #include "node/core/core_loop_options.h"
@@ -100,6 +101,7 @@ class CoreLoop final : private RaftPorts {
 
   // A loop iteration runs these steps, if they are due, after it has handled its events.
   void tick();
+  void detect_apply_stall();
   void tick_snapshots_and_comparison();
   [[nodiscard]] bool may_compact() const;
   void update_space_levels();
@@ -147,6 +149,7 @@ class CoreLoop final : private RaftPorts {
   SnapshotInstaller snapshot_installer_;
   SnapshotManager snapshot_manager_;
   ApplyBatcher apply_batcher_;
+  ApplyStallDetector apply_stall_detector_;
   StateComparison comparison_;
   MaintenanceProposer maintenance_;
 

@@ -8,6 +8,7 @@
 
 #include "chat/commands/command.h"
 #include "chat/query/reader.h"
+#include "node/apply/applier.h"
 #include "node/peer/peer_message.h"
 #include "node/requests/call_forwarding.h"
 #include "node/requests/read_barrier.h"
@@ -25,6 +26,7 @@ struct CoreLoopOptions {
   std::vector<base::NodeId> former_members{};
   chat::AnnounceNode addresses;  // This node's addresses, to be announced in the log.
   std::chrono::milliseconds tick{20};
+  std::chrono::milliseconds apply_stall_timeout = kApplyStallTimeout;
   WriteLimits writes;
   ReadLimits reads;
   CallLimits calls;

@@ -72,7 +72,7 @@ std::string StatusReporter::trouble(SteadyTime now) const {
            "writes); this node will wipe its data and rejoin once the cluster no longer depends on it";
   }
   if (!sources_.health.can_apply()) {
-    return "this node cannot apply committed entries: " + sources_.health.apply.reason;
+    return "this node cannot apply committed entries: " + sources_.health.apply_problem();
   }
   if (sources_.health.apply.needs_snapshot) {
     return "this node's state is damaged and will be replaced by a snapshot from another node; if the "
@@ -180,6 +180,7 @@ NodeStatus StatusReporter::make_status(SteadyTime now) const {
       sources_.formats.newest_common_command(raft_status.configuration, self_, chat::kNewestCommand);
   status.leader_changes = sources_.leader_history.changes();
   status.trouble = trouble(now);
+  status.is_apply_stalled = sources_.health.is_apply_stalled;
   status.is_disk_full = sources_.disk_quota.own_level() >= SpaceLevel::critical;
   status.alarm = sources_.comparison.alarm();
   status.differing_nodes = sources_.comparison.differing_nodes();

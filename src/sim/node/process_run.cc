@@ -376,6 +376,17 @@ std::expected<std::vector<raft::Entry>, std::string> SimulatedNode::ProcessRun::
 
 // ---- The simulated apply thread ----
 
+void SimulatedNode::ProcessRun::schedule_on_apply_thread(Duration delay, Action action) {
+  schedule(delay, [this, due = std::move(action)]() mutable {
+    const Duration rest_of_hang = owner_.apply_hangs_until_ - context_.scheduler.now();
+    if (rest_of_hang > Duration(0)) {
+      schedule_on_apply_thread(rest_of_hang, std::move(due));
+    } else {
+      due();
+    }
+  });
+}
+
 bool SimulatedNode::ProcessRun::apply(node::ApplyBatch& batch) {
   if (owner_.rng_.chance(2)) {
     return false;  // Simulates a full queue.
@@ -388,7 +399,7 @@ bool SimulatedNode::ProcessRun::apply(node::ApplyBatch& batch) {
     context_.log_checker.on_apply_queued(self_, to_apply_bytes_, item.entry.data.size_bytes());
   }
   to_apply_.push_back(std::move(batch));
-  schedule(owner_.rng_.between(Duration(20), Duration(500)), [this] { run_applier(); });
+  schedule_on_apply_thread(owner_.rng_.between(Duration(20), Duration(500)), [this] { run_applier(); });
   return true;
 }
 
@@ -417,7 +428,7 @@ void SimulatedNode::ProcessRun::run_applier() {
   applier_.run_pending_work(context_.now());
   check_committed_state();
   const auto wait = std::chrono::ceil<Duration>(applier_.next_wakeup(context_.now()) - context_.now());
-  schedule(context_.clock.time_to_advance(wait), [this, run_number = ++applier_runs_] {
+  schedule_on_apply_thread(context_.clock.time_to_advance(wait), [this, run_number = ++applier_runs_] {
     if (run_number == applier_runs_) {
       run_applier();
     }
@@ -480,7 +491,7 @@ bool SimulatedNode::ProcessRun::submit_snapshot_job(node::SnapshotJob& job) {
 }
 
 bool SimulatedNode::ProcessRun::copy_state(std::uint64_t id, const std::string& file) {
-  schedule(owner_.rng_.between(Duration(20), Duration(500)), [this, id, file] {
+  schedule_on_apply_thread(owner_.rng_.between(Duration(20), Duration(500)), [this, id, file] {
     applier_.copy_state(id, file, context_.now());
     run_applier();
   });
@@ -537,7 +548,7 @@ void SimulatedNode::ProcessRun::read(node::ReadMode mode, Duration timeout, node
     post(std::move(pending));
     return;
   }
-  schedule(Duration(20), [this, taken = std::move(pending)]() mutable {
+  schedule_on_apply_thread(Duration(20), [this, taken = std::move(pending)]() mutable {
     applier_.serve_stale_read(std::move(taken), context_.now());
   });
 }

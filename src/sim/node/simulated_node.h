@@ -67,6 +67,8 @@ class SimulatedNode {
   void thaw();
   // Keeps log writes from completing until `duration` has passed.
   void stall_disk(Duration duration);
+  // Keeps the apply thread from running until `duration` has passed. The log keeps working.
+  void hang_apply_thread(Duration duration) { apply_hangs_until_ = context_.scheduler.now() + duration; }
   void fail_state_sync() { sqlite_disk_->fail_next_sync(); }
   void fill_state_disk(bool is_full) { sqlite_disk_->set_full(is_full); }
   void move_wall_clock(std::chrono::milliseconds by) { wall_offset_ += by; }
@@ -153,6 +155,7 @@ class SimulatedNode {
   base::Position snapshot_position_;
   std::chrono::milliseconds wall_offset_{0};
   Time disk_stalled_until_{0};
+  Time apply_hangs_until_{0};
   bool is_removed_ = false;
   std::uint64_t process_runs_ = 0;
   std::optional<PendingCrash> pending_crash_;

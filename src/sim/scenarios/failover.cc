@@ -166,6 +166,37 @@ std::optional<Duration> time_until_leader_resigns(const FailoverOptions& options
   return has_resigned ? std::optional(cluster.scheduler.now() - since) : std::nullopt;
 }
 
+ApplyHangResult run_apply_hang(const FailoverOptions& options, HungNodes hung, Duration duration) {
+  SteadyCluster fixture(options);
+  SimulatedCluster& cluster = fixture.cluster();
+  SimulatedNode& leader = fixture.leader();
+  for (SimulatedNode* node : hung == HungNodes::all ? cluster.all_nodes() : std::vector{&leader}) {
+    node->hang_apply_thread(duration);
+  }
+  const Time since = cluster.scheduler.now();
+  const auto rest_of_hang = [&] { return std::max(Duration(0), since + duration - cluster.scheduler.now()); };
+  // The first success may be due to earlier operations, so wait for a second one.
+  const auto serves_clients_within = [&](Duration timeout) {
+    int rounds = 0;
+    return cluster.run_until([&] { return cluster.clients->have_all_progressed() && ++rounds >= 2; },
+                             timeout);
+  };
+
+  ApplyHangResult result;
+  if (cluster.run_until([&] { return !leader.status().is_leader; }, duration)) {
+    result.resigned_after = cluster.scheduler.now() - since;
+    result.served_clients_during_hang = serves_clients_within(rest_of_hang());
+  }
+  cluster.run_for(rest_of_hang());
+  const auto are_all_ready = [&] {
+    return std::ranges::all_of(cluster.all_nodes(), &SimulatedNode::is_ready);
+  };
+  result.has_recovered =
+      cluster.run_until(are_all_ready, kScenarioTimeout) && serves_clients_within(kScenarioTimeout);
+  base::ensure(!cluster.history.violation(), "a hung apply thread causes no violation");
+  return result;
+}
+
 bool leader_survives_starved_follower(const FailoverOptions& options, Duration starved) {
   SteadyCluster fixture(options);
   const std::uint64_t term = fixture.leader().status().term;

@@ -68,6 +68,17 @@ enum class Traffic : std::uint8_t {
 [[nodiscard]] std::optional<Duration> time_until_leader_resigns(const FailoverOptions& options,
                                                                 Traffic traffic,
                                                                 const std::vector<DiskStall>& stalls);
+enum class HungNodes : std::uint8_t { leader, all };
+struct ApplyHangResult {
+  // The time from the start of the hang until the original leader stopped leading, or nullopt if it did not.
+  std::optional<Duration> resigned_after;
+  bool served_clients_during_hang = false;  // Whether every client made progress after the leader resigned.
+  bool has_recovered = false;  // Whether every node was ready and every client made progress after the hang.
+};
+// Hangs the apply thread of the leader or of all nodes for `duration`, while their logs keep working (rule
+// 16).
+[[nodiscard]] ApplyHangResult run_apply_hang(const FailoverOptions& options, HungNodes hung,
+                                             Duration duration);
 // Freezes one follower for the duration given by `starved`. Returns true if the leader still leads in the
 // same term afterwards.
 [[nodiscard]] bool leader_survives_starved_follower(const FailoverOptions& options, Duration starved);

@@ -612,6 +612,38 @@ TEST(Failover, H2LeaderWithStalledDiskHandsOver) {
   expect_exactly_once(cluster, load, anna);
 }
 
+// Rule 16. The leader's apply thread blocks in a write to the state file, while its log keeps working.
+TEST(Failover, LeaderWithHangingStateFileHandsOver) {
+  std::map<std::uint32_t, std::unique_ptr<FailingVfs>> disks;
+  for (std::uint32_t id = 1; id <= 3; ++id) {
+    disks[id] = std::make_unique<FailingVfs>("hanging-disk-" + std::to_string(id));
+  }
+  TestCluster cluster(3, [&](ReplicaOptions& options) {
+    options.sqlite_vfs = disks.at(options.id.value())->name();
+    options.limits.apply.stall_timeout = std::chrono::seconds(2);
+  });
+  const TestUser anna = start_with_user(cluster);
+  WriteLoad load(replicas(cluster), anna, 4);
+  wait_for_more_writes(load, 100);
+  const std::uint32_t hung = cluster.wait_for_leader();
+  disks.at(hung)->set_hanging(true);
+  EXPECT_TRUE(wait_until([&] {
+    const NodeStatus status = cluster.node(hung).status();
+    return !status.is_leader && status.trouble.contains("the state file is taking too long");
+  })) << cluster.node(hung).status().trouble;
+  for (const ReadMode mode : {ReadMode::stale, ReadMode::linearizable}) {
+    const auto read = cluster.read(hung, mode, [](chat::Reader&) {});
+    EXPECT_TRUE(!read && is_state_broken(read.error()));
+  }
+  const auto forwarded = cluster.write(hung, cluster.message(anna, anna, "through the hung node"));
+  EXPECT_TRUE(forwarded && forwarded->verdict == chat::Verdict::done);
+  disks.at(hung)->set_hanging(false);
+  EXPECT_TRUE(wait_until([&] { return cluster.node(hung).status().trouble.empty(); }));
+  load.stop();
+  cluster.wait_until_caught_up();
+  expect_exactly_once(cluster, load, anna);
+}
+
 // Scenario J3 of tests/scenarios.md. The followers commit an entry that the leader's stalled disk has not
 // stored. The leader must not apply the entry yet, and must have it after a restart.
 TEST(Failover, J3NothingIsAppliedThatIsNotInTheNodesOwnLog) {

@@ -149,6 +149,7 @@ class CoreLoopTest : public ::testing::Test {
   }
   void run_iteration(std::deque<CoreEvent> events = {}) {
     now_ += std::chrono::milliseconds(20);  // One tick per iteration.
+    ++progress_.steps;
     loop_.run_iteration(std::move(events), now_);
   }
   void bootstrap_cluster() {

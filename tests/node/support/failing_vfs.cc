@@ -16,6 +16,7 @@ struct FailingVfs::State {
   sqlite3_vfs vfs{};
   sqlite3_vfs* real = nullptr;
   std::atomic<bool> is_full{false};
+  std::atomic<bool> is_hanging{false};
 };
 
 namespace {
@@ -23,7 +24,7 @@ namespace {
 // SQLite allocates szOsFile bytes for each file. They hold a ShimFile, followed by the real VFS's file.
 struct ShimFile {
   sqlite3_file base;
-  std::atomic<bool>* is_full;
+  FailingVfs::State* state;
   sqlite3_io_methods methods;
 };
 
@@ -41,7 +42,8 @@ int shim_read(sqlite3_file* file, void* to, int bytes, sqlite3_int64 at) {
   return real_file(file)->pMethods->xRead(real_file(file), to, bytes, at);
 }
 int shim_write(sqlite3_file* file, const void* from, int bytes, sqlite3_int64 at) {
-  if (*shim(file)->is_full) {
+  shim(file)->state->is_hanging.wait(true);
+  if (shim(file)->state->is_full) {
     return SQLITE_FULL;
   }
   return real_file(file)->pMethods->xWrite(real_file(file), from, bytes, at);
@@ -90,7 +92,7 @@ int shim_open(sqlite3_vfs* vfs, const char* name, sqlite3_file* file, int flags,
     return code;
   }
   ShimFile* wrapper = shim(file);
-  wrapper->is_full = &state->is_full;
+  wrapper->state = state;
   wrapper->methods = {.iVersion = 2,
                       .xClose = shim_close,
                       .xRead = shim_read,
@@ -134,5 +136,10 @@ FailingVfs::~FailingVfs() { sqlite3_vfs_unregister(&state_->vfs); }
 const std::string& FailingVfs::name() const { return state_->name; }
 
 void FailingVfs::set_full(bool full) { state_->is_full = full; }
+
+void FailingVfs::set_hanging(bool hanging) {
+  state_->is_hanging = hanging;
+  state_->is_hanging.notify_all();
+}
 
 }  // namespace parley::node::testing

@@ -1,5 +1,5 @@
-// FailingVfs wraps SQLite's default VFS to simulate a full disk. After set_full(true), every write fails with
-// SQLITE_FULL. The VFS is registered with SQLite under `name` for the lifetime of the object. Thread-safe.
+// FailingVfs wraps SQLite's default VFS to simulate a disk that is full or hangs. The VFS is registered with
+// SQLite under `name` for the lifetime of the object. Thread-safe.
 #pragma once
 
 #include <memory>
@@ -15,7 +15,10 @@ class FailingVfs {
   FailingVfs& operator=(const FailingVfs&) = delete;
 
   [[nodiscard]] const std::string& name() const;
+  // While the disk is full, every write fails with SQLITE_FULL.
   void set_full(bool full);
+  // While the disk hangs, every write blocks.
+  void set_hanging(bool hanging);
 
   struct State;
 
