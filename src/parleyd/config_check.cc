@@ -51,6 +51,9 @@ std::optional<std::string> find_data_folder_problem(const std::string& folder) {
   if (::access((folder + "/.").c_str(), W_OK) == 0 || errno == ENOENT) {
     return std::nullopt;
   }
+  if (errno == ENOTDIR) {
+    return fmt::format("--data: {} is not a folder, so the node cannot start", folder);
+  }
   const std::string cause = std::generic_category().message(errno);
   return fmt::format("--data: this user cannot write to the folder {}: {}", folder, cause);
 }

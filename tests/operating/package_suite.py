@@ -114,7 +114,7 @@ class Package(ProgramTest):
         (self.folder / "folder").mkdir()
         for path in ("file", "file/below", "folder", "missing"):
             output = self.command("bash", "-c", '"$0" check-config --data "$1" 2>&1', BUILD / "parleyd", path)
-            self.assertEqual("cannot write to the folder" in output, path.startswith("file"), output)
+            self.assertEqual("is not a folder" in output, path.startswith("file"), output)
 
     def test_compose_file_gives_each_node_valid_settings(self) -> None:
         services = yaml.safe_load((ROOT / "packaging/compose.yaml").read_text())["services"]
