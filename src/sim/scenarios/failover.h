@@ -75,8 +75,7 @@ struct ApplyHangResult {
   bool served_clients_during_hang = false;  // Whether every client made progress after the leader resigned.
   bool has_recovered = false;  // Whether every node was ready and every client made progress after the hang.
 };
-// Hangs the apply thread of the leader or of all nodes for `duration`, while their logs keep working (rule
-// 16).
+// Hangs the apply thread of the leader or of all nodes for `duration`. The logs keep working (rule 16).
 [[nodiscard]] ApplyHangResult run_apply_hang(const FailoverOptions& options, HungNodes hung,
                                              Duration duration);
 // Freezes one follower for the duration given by `starved`. Returns true if the leader still leads in the

@@ -620,7 +620,7 @@ TEST(Failover, LeaderWithHangingStateFileHandsOver) {
   }
   TestCluster cluster(3, [&](ReplicaOptions& options) {
     options.sqlite_vfs = disks.at(options.id.value())->name();
-    options.limits.apply.stall_timeout = std::chrono::seconds(2);
+    options.limits.apply.stall_timeout = std::chrono::seconds(4);
   });
   const TestUser anna = start_with_user(cluster);
   WriteLoad load(replicas(cluster), anna, 4);
