@@ -154,7 +154,7 @@ describe.each([
 
     // The older response is usable once the stream has caught up.
     list.receiveMessage(108n);
-    receive(110n, { case: 'heartbeat', value: { writable: true } });
+    receive(110n, { case: 'heartbeat', value: { writable: true, asOf: { ageMs: 0 } } });
     expect(await list.load(105n, [90n])).toMatchObject({ isComplete: true });
     list.expectMessages([90n, 108n]);
   });
