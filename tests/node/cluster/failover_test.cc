@@ -91,6 +91,15 @@ void wait_for_more_writes(const WriteLoad& load, std::uint64_t more) {
       << "the cluster takes no writes";
 }
 
+// Returns a FailingVfs for the state file of each node, by node id.
+std::map<std::uint32_t, std::unique_ptr<FailingVfs>> make_state_disks(std::uint32_t nodes) {
+  std::map<std::uint32_t, std::unique_ptr<FailingVfs>> disks;
+  for (std::uint32_t id = 1; id <= nodes; ++id) {
+    disks[id] = std::make_unique<FailingVfs>("state-disk-" + std::to_string(id));
+  }
+  return disks;
+}
+
 // Starts all nodes, creates a user, and waits until every node has applied that write.
 TestUser start_with_user(TestCluster& cluster) {
   cluster.start_all();
@@ -433,10 +442,7 @@ TEST(Failover, J16JumpOfLeadersClockDoesNotAffectClients) {
 // Scenarios J19 and J3 of tests/scenarios.md. The disk of the leader's state fills up. Another node takes
 // over, no write is lost, and the full node still serves stale reads.
 TEST(Failover, J19LeaderWithFullStateDiskStepsDownAndServesStaleReads) {
-  std::map<std::uint32_t, std::unique_ptr<FailingVfs>> disks;
-  for (std::uint32_t id = 1; id <= 3; ++id) {
-    disks[id] = std::make_unique<FailingVfs>("full-disk-" + std::to_string(id));
-  }
+  const auto disks = make_state_disks(3);
   TestCluster cluster(
       3, [&](ReplicaOptions& options) { options.sqlite_vfs = disks.at(options.id.value())->name(); });
   const TestUser anna = start_with_user(cluster);
@@ -614,10 +620,7 @@ TEST(Failover, H2LeaderWithStalledDiskHandsOver) {
 
 // Rule 16. The leader's apply thread blocks in a write to the state file, while its log keeps working.
 TEST(Failover, LeaderWithHangingStateFileHandsOver) {
-  std::map<std::uint32_t, std::unique_ptr<FailingVfs>> disks;
-  for (std::uint32_t id = 1; id <= 3; ++id) {
-    disks[id] = std::make_unique<FailingVfs>("hanging-disk-" + std::to_string(id));
-  }
+  const auto disks = make_state_disks(3);
   TestCluster cluster(3, [&](ReplicaOptions& options) {
     options.sqlite_vfs = disks.at(options.id.value())->name();
     options.limits.apply.stall_timeout = std::chrono::seconds(4);
