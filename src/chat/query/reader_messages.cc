@@ -14,8 +14,8 @@
 namespace parley::chat {
 namespace {
 
-// Returns how far the member has read `thread`, or the room itself if `thread` is none. Only a thread's
-// followers have a read position in it, so the result is none for other members.
+// Returns the member's read position in `thread`. If `thread` is none, returns the member's read position in
+// the room instead. A member who does not follow `thread` has no position there, and the result is none.
 MessageId read_position(Store& store, const RoomMembership& membership, MessageId thread) {
   if (thread.is_none()) {
     return membership.read_up_to;

@@ -72,7 +72,8 @@ struct ApplyProgress {
   // The size of the free pages in the state file. Deleting rows does not shrink the file, but SQLite reuses
   // these pages.
   std::atomic<std::uint64_t> reusable_bytes{0};
-  // Counts the apply thread's steps. Even an idle thread takes one step a second (see ApplyStallDetector).
+  // Increases whenever the apply thread finishes a batch of entries or checks for pending work, which even an
+  // idle thread does once a second. ApplyStallDetector watches this counter.
   std::atomic<std::uint64_t> steps{0};
 };
 

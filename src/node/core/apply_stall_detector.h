@@ -5,7 +5,7 @@
 // The apply thread counts as stalled once that counter has stood still for a number of ticks. The core loop
 // does not make up for ticks that it missed, so a pause of the whole process is not mistaken for a stall.
 //
-// Passive. Used only on the core thread.
+// Used only on the core thread.
 #pragma once
 
 #include <cstdint>

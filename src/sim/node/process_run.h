@@ -87,7 +87,7 @@ class SimulatedNode::ProcessRun final : public node::CorePorts,
                  "disk operations succeed unless a fault is injected");
     return result.has_value();
   }
-  // Like schedule(), but if the apply thread hangs after `delay`, `action` waits for the end of the hang.
+  // Like schedule(), but if the apply thread is hanging when `action` is due, `action` runs after the hang.
   void schedule_on_apply_thread(Duration delay, Action action);
   void run_applier();
   // Passes the hash of a newly committed state to the history checker, which requires equal hashes at equal

@@ -50,7 +50,8 @@ struct FollowerRow {
   MessageId read_up_to;
 
   [[nodiscard]] MembershipKey member() const { return {room, account, joined_at}; }
-  // Whether the account follows the thread under the room membership that began at `member_since`.
+  // Whether the account still follows the thread. `member_since` is the position at which the account last
+  // joined the room. A row from before the account left and rejoined the room does not count.
   [[nodiscard]] bool is_current_for(Position member_since) const {
     return is_following && joined_at == member_since;
   }
