@@ -15,7 +15,7 @@
 #include "operations/call_workers.h"
 #include "operations/cluster/task_thread.h"
 #include "operations/integrations/delivery_task.h"
-#include "operations/integrations/test_push_sender.h"
+#include "operations/integrations/push_test_notification_sender.h"
 #include "service/integrations_api.h"
 
 namespace parley::operations {

@@ -60,7 +60,7 @@ parley_library(parley_service
     logins/enrollment_handlers.cc
     logins/login_calls.cc
     logins/login_settings_handlers.cc
-    logins/pending_login.cc
+    logins/second_factor_verification.cc
     logins/sealing.cc
     logins/sso_claims.cc
     logins/sso_handlers.cc

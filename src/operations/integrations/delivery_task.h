@@ -13,7 +13,7 @@
 
 #include "delivery/types.h"
 #include "operations/cluster/task.h"
-#include "operations/integrations/attempt_runner.h"
+#include "operations/integrations/push_and_hook_sender.h"
 
 namespace parley::operations {
 

@@ -1,6 +1,6 @@
 parley_library(parley_operations_integrations
   SOURCES
-    integrations/attempt_runner.cc
+    integrations/push_and_hook_sender.cc
     integrations/delivery_history.cc
     integrations/delivery_monitor.cc
     integrations/delivery_task.cc
@@ -10,7 +10,7 @@ parley_library(parley_operations_integrations
     integrations/outgoing_hook_request.cc
     integrations/push_content.cc
     integrations/restore_copy_of_keys.cc
-    integrations/test_push_sender.cc
+    integrations/push_test_notification_sender.cc
   DEPENDS
     parley_delivery parley_health parley_operations_cluster parley_operations_secrets parley_outbound parley_proto
     parley_service parley_time_zone parley_tls parley_web_push parley_webhooks

@@ -4,7 +4,7 @@ parley_library(parley_operations_public_certificate
     public_certificate/installer.cc
     public_certificate/key_retirement.cc
     public_certificate/node_survey.cc
-    public_certificate/order_steps.cc
+    public_certificate/acme_order_steps.cc
     public_certificate/public_certificate_task.cc
     public_certificate/renewal_schedule.cc
     public_certificate/settings.cc

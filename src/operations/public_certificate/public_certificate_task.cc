@@ -6,9 +6,9 @@
 
 #include "base/hex.h"
 #include "operations/ca_rotation/rotation_record.h"
+#include "operations/public_certificate/acme_order_steps.h"
 #include "operations/public_certificate/advice.h"
 #include "operations/public_certificate/key_retirement.h"
-#include "operations/public_certificate/order_steps.h"
 
 namespace parley::operations {
 namespace {

@@ -17,7 +17,7 @@
 #include "service/auth/state_format_gate.h"
 #include "service/encoding/api_conversion.h"
 #include "service/handlers.h"
-#include "service/logins/pending_login.h"
+#include "service/logins/second_factor_verification.h"
 #include "service/request_validation.h"
 
 namespace parley::service {

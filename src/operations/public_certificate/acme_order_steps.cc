@@ -1,4 +1,4 @@
-#include "operations/public_certificate/order_steps.h"
+#include "operations/public_certificate/acme_order_steps.h"
 
 #include <spdlog/spdlog.h>
 

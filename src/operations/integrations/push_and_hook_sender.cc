@@ -1,4 +1,4 @@
-#include "operations/integrations/attempt_runner.h"
+#include "operations/integrations/push_and_hook_sender.h"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "service/logins/pending_login.h"
+#include "service/logins/second_factor_verification.h"
 
 #include <algorithm>
 #include <utility>

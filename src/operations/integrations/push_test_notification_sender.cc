@@ -1,4 +1,4 @@
-#include "operations/integrations/test_push_sender.h"
+#include "operations/integrations/push_test_notification_sender.h"
 
 #include <algorithm>
 #include <chrono>

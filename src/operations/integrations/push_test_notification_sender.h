@@ -10,7 +10,7 @@
 #include <mutex>
 #include <utility>
 
-#include "operations/integrations/attempt_runner.h"
+#include "operations/integrations/push_and_hook_sender.h"
 #include "service/integrations_api.h"
 
 namespace parley::operations {
