@@ -84,7 +84,7 @@ class Integrations final : public service::IntegrationsApi {
   DeliveryHistory history_;
   DeliveryMonitor monitor_{history_};
   DeliveryTask delivery_;
-  TestPushSender test_pushes_;
+  PushTestNotificationSender test_pushes_;
   std::unique_ptr<TaskThread> keys_thread_;
   CallWorkers key_workers_{"push-calls", 2, 1'024};
   // list_deliveries() has its own threads. It sends a request to every other member, and waits up to 2

@@ -76,7 +76,8 @@ class Operations::Parts final : public service::OperationsApi {
         OperationsSettings settings)
       : cluster_(replica),
         chat_(replica, cluster_),
-        concurrent_sender_(settings.outgoing, max_deliveries_in_flight() + TestPushSender::kMaxRunningTests),
+        concurrent_sender_(settings.outgoing,
+                           max_deliveries_in_flight() + PushTestNotificationSender::kMaxRunningTests),
         integrations_(cluster_, chat_, concurrent_sender_,
                       integrations_settings(settings, certificate_manager)),
         logins_(cluster_, integrations_.keys(), settings.outgoing),
@@ -142,7 +143,8 @@ class Operations::Parts final : public service::OperationsApi {
     integrations_.stop();
     files_.stop();
     // Cancel the outgoing requests, and wait for their callbacks. The callback of a test push (see
-    // TestPushSender) responds to an API call, so that callback must run before the Service is destroyed.
+    // PushTestNotificationSender) responds to an API call, so that callback must run before the Service is
+    // destroyed.
     concurrent_sender_.shut_down();
     threads.clear();
   }

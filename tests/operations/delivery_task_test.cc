@@ -276,7 +276,7 @@ TEST_F(DeliveryTaskTest, ASubscriptionEndsWithStatus404OrWithAnotherKey) {
 TEST_F(DeliveryTaskTest, TestPushesAreLimitedAndAreNotSentByARehearsal) {
   subscribe();
   std::vector<std::string> results;
-  TestPushSender sender(second.context);
+  PushTestNotificationSender sender(second.context);
   const auto test_device = [&](std::uint64_t id) {
     script.subscription.id = chat::SubscriptionId(id);
     sender.send(script.subscription, std::chrono::steady_clock::now() + std::chrono::minutes(1),
@@ -287,11 +287,11 @@ TEST_F(DeliveryTaskTest, TestPushesAreLimitedAndAreNotSentByARehearsal) {
   test_device(1);
   network.respond({.status = 201});
   test_device(1);
-  script.time.steady_ms += TestPushSender::kMinTestInterval_ms;
-  for (std::uint64_t id = 1; id <= TestPushSender::kMaxRunningTests + 1; ++id) {
+  script.time.steady_ms += PushTestNotificationSender::kMinTestInterval_ms;
+  for (std::uint64_t id = 1; id <= PushTestNotificationSender::kMaxRunningTests + 1; ++id) {
     test_device(id);
   }
-  EXPECT_EQ(network.sent.size(), 1 + TestPushSender::kMaxRunningTests);
+  EXPECT_EQ(network.sent.size(), 1 + PushTestNotificationSender::kMaxRunningTests);
   network.respond({.status = 410});
   EXPECT_EQ(script.ended.size(), 1U);
   fake.restore();

@@ -46,11 +46,11 @@ struct DeliveryTask::Term {
        const delivery::Limits& limits)
       : number(status.term),
         dispatcher(std::move(saved), std::random_device()(), limits),
-        runner(context, status.cluster_id) {}
+        sender(context, status.cluster_id) {}
 
   const std::uint64_t number;
   delivery::Dispatcher dispatcher;
-  AttemptRunner runner;
+  PushAndHookSender sender;
   // The version of the cluster record that holds the delivery positions, for the next compare-and-set. It is
   // nullopt after a failed write, so that the next save reads the version again.
   std::optional<base::Position> record_version;
@@ -116,7 +116,7 @@ std::unique_ptr<DeliveryTask::Term> DeliveryTask::begin_term(const node::NodeSta
 std::chrono::milliseconds DeliveryTask::run_round(Term& term, const node::NodeStatus& status) {
   const bool has_more_scans = run_scans(term, status);
   report_outcomes(term);
-  term.runner.start(term.dispatcher.take_due(context_.chat.now(), kMaxAttemptsPerRound));
+  term.sender.start(term.dispatcher.take_due(context_.chat.now(), kMaxAttemptsPerRound));
   // Report again, because start() has already finished the attempts that sent no request, such as skipped
   // ones.
   report_outcomes(term);
@@ -145,7 +145,7 @@ std::chrono::milliseconds DeliveryTask::run_round(Term& term, const node::NodeSt
 }
 
 void DeliveryTask::report_outcomes(Term& term) const {
-  for (const FinishedAttempt& attempt : term.runner.take_finished()) {
+  for (const FinishedAttempt& attempt : term.sender.take_finished()) {
     term.dispatcher.on_outcome(attempt.id, attempt.outcome, attempt.retry_after_ms, context_.chat.now());
   }
 }

@@ -47,7 +47,7 @@ chat::MessageId message_of(const Due& due) {
 
 }  // namespace
 
-class AttemptRunner::Mailbox {
+class PushAndHookSender::Mailbox {
  public:
   explicit Mailbox(std::function<void()> wake) : wake_(std::move(wake)) {}
 
@@ -82,17 +82,17 @@ class AttemptRunner::Mailbox {
   std::vector<AttemptEvent> events_;
 };
 
-AttemptRunner::AttemptRunner(DeliveryContext context, const base::ClusterId& cluster_id)
+PushAndHookSender::PushAndHookSender(DeliveryContext context, const base::ClusterId& cluster_id)
     : context_(std::move(context)),
       cluster_id_(cluster_id),
       mailbox_(std::make_shared<Mailbox>(context_.wake)) {}
 
-AttemptRunner::~AttemptRunner() {
+PushAndHookSender::~PushAndHookSender() {
   mailbox_->close();
   cancellation_.request_stop();
 }
 
-void AttemptRunner::start(const std::vector<delivery::Attempt>& attempts) {
+void PushAndHookSender::start(const std::vector<delivery::Attempt>& attempts) {
   if (attempts.empty()) {
     return;
   }
@@ -128,7 +128,7 @@ void AttemptRunner::start(const std::vector<delivery::Attempt>& attempts) {
   }
 }
 
-std::vector<FinishedAttempt> AttemptRunner::take_finished() {
+std::vector<FinishedAttempt> PushAndHookSender::take_finished() {
   for (const AttemptEvent& event : mailbox_->take()) {
     Running& running = running_.at(event.attempt);
     if (const auto* response = std::get_if<outbound::Result>(&event.result)) {
@@ -140,7 +140,7 @@ std::vector<FinishedAttempt> AttemptRunner::take_finished() {
   return std::exchange(finished_, {});
 }
 
-base::Result<void> AttemptRunner::load_keys(const std::vector<base::Result<Due>>& due_items) {
+base::Result<void> PushAndHookSender::load_keys(const std::vector<base::Result<Due>>& due_items) {
   const auto load = [this](node::ReadMode mode) -> base::Result<void> {
     auto keys = context_.keys.get(mode);
     if (!keys) {
@@ -166,14 +166,14 @@ base::Result<void> AttemptRunner::load_keys(const std::vector<base::Result<Due>>
   return has_mismatch ? load(node::ReadMode::linearizable) : base::Result<void>();
 }
 
-void AttemptRunner::send(const Running& running, outbound::Request request) {
+void PushAndHookSender::send(const Running& running, outbound::Request request) {
   context_.sender.start(std::move(request), cancellation_.get_token(),
                         [mailbox = mailbox_, id = running.id](outbound::Result result) {
                           mailbox->post({.attempt = id, .result = std::move(result)});
                         });
 }
 
-void AttemptRunner::send_push(Running& running) {
+void PushAndHookSender::send_push(Running& running) {
   const auto& push = std::get<chat::DuePush>(running.due);
   if (has_outdated_key(push, *keys_)) {
     context_.chat.end_receiver({.receiver = push.subscription.id, .version = push.subscription.version});
@@ -195,7 +195,7 @@ void AttemptRunner::send_push(Running& running) {
   }
 }
 
-void AttemptRunner::on_response(Running& running, const outbound::Result& result) {
+void PushAndHookSender::on_response(Running& running, const outbound::Result& result) {
   running.report.http_status = result ? result->status : 0;
   running.report.duration_ms =
       static_cast<std::uint32_t>(context_.chat.now().steady_ms - running.started_steady_ms);
@@ -206,7 +206,7 @@ void AttemptRunner::on_response(Running& running, const outbound::Result& result
   }
 }
 
-void AttemptRunner::on_push_response(Running& running, const outbound::Result& result) {
+void PushAndHookSender::on_push_response(Running& running, const outbound::Result& result) {
   const web_push::PushResult response = web_push::classify(result, context_.chat.now().unix_ms / 1'000);
   if (response.outcome == web_push::PushOutcome::accepted) {
     finish(running, delivery::Outcome::delivered);
@@ -226,7 +226,7 @@ void AttemptRunner::on_push_response(Running& running, const outbound::Result& r
   finish(running, delivery::Outcome::failed, response.message, response.retry_after_s);
 }
 
-void AttemptRunner::on_call_response(Running& running, const outbound::Result& result) {
+void PushAndHookSender::on_call_response(Running& running, const outbound::Result& result) {
   const webhooks::Outcome response = webhooks::classify(result, context_.chat.now().unix_ms / 1'000);
   if (response.kind == webhooks::OutcomeKind::delivered) {
     post_reply(running, *result);
@@ -245,7 +245,7 @@ void AttemptRunner::on_call_response(Running& running, const outbound::Result& r
 // been posted or refused for good. If the leader fails before that, the next leader repeats the call, so no
 // reply is lost. The reply is posted with an idempotency key made from the id of the message that it answers,
 // so a repeated call does not post the reply twice.
-void AttemptRunner::post_reply(Running& running, const outbound::Response& response) {
+void PushAndHookSender::post_reply(Running& running, const outbound::Response& response) {
   auto reply = webhooks::read_reply(response, service::name_resolver());
   if (!reply || !*reply) {
     finish(running, delivery::Outcome::delivered,
@@ -272,7 +272,7 @@ void AttemptRunner::post_reply(Running& running, const outbound::Response& respo
                            });
 }
 
-void AttemptRunner::on_reply_written(Running& running, const base::Result<chat::CommandResult>& result) {
+void PushAndHookSender::on_reply_written(Running& running, const base::Result<chat::CommandResult>& result) {
   if (result && result->verdict == chat::Verdict::done) {
     finish(running, delivery::Outcome::delivered);
     return;
@@ -290,8 +290,8 @@ void AttemptRunner::on_reply_written(Running& running, const base::Result<chat::
   }
 }
 
-void AttemptRunner::finish(Running& running, delivery::Outcome outcome, std::string_view problem,
-                           std::int64_t retry_after_s) {
+void PushAndHookSender::finish(Running& running, delivery::Outcome outcome, std::string_view problem,
+                               std::int64_t retry_after_s) {
   if (outcome != delivery::Outcome::skipped) {
     const bool is_push = running.receiver.kind == chat::ReceiverKind::push;
     running.report.has_succeeded = outcome == delivery::Outcome::delivered;

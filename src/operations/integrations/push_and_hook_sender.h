@@ -1,6 +1,6 @@
-// AttemptRunner carries out the dispatcher's attempts. For each attempt, it checks that the push or the call
-// to a hook is still due, sends the HTTP request, and determines the outcome. If a hook's response contains a
-// reply, AttemptRunner also writes that reply to the chat as a message from the hook's bot.
+// PushAndHookSender carries out the dispatcher's attempts. For each attempt, it checks that the push or the
+// call to a hook is still due, sends the HTTP request, and determines the outcome. If a hook's response
+// contains a reply, PushAndHookSender also writes that reply to the chat as a message from the hook's bot.
 //
 // Only the delivery task's thread may use it. Requests and writes finish on other threads, whose callbacks
 // just queue the result for take_finished().
@@ -42,13 +42,13 @@ struct FinishedAttempt {
   std::int64_t retry_after_ms = 0;  // The wait that the receiver asked for, or 0.
 };
 
-class AttemptRunner {
+class PushAndHookSender {
  public:
-  AttemptRunner(DeliveryContext context, const base::ClusterId& cluster_id);
+  PushAndHookSender(DeliveryContext context, const base::ClusterId& cluster_id);
   // Cancels the requests in flight. Their attempts get no outcome.
-  ~AttemptRunner();
-  AttemptRunner(const AttemptRunner&) = delete;
-  AttemptRunner& operator=(const AttemptRunner&) = delete;
+  ~PushAndHookSender();
+  PushAndHookSender(const PushAndHookSender&) = delete;
+  PushAndHookSender& operator=(const PushAndHookSender&) = delete;
 
   // Starts the attempts. Blocks while it reads their messages from the state, but does not wait for any
   // response. take_finished() returns the outcomes.

@@ -37,7 +37,8 @@ std::chrono::milliseconds timeout_before(node::Deadline deadline) {
 
 }  // namespace
 
-void TestPushSender::send(const chat::PushSubscription& subscription, node::Deadline deadline, Reply reply) {
+void PushTestNotificationSender::send(const chat::PushSubscription& subscription, node::Deadline deadline,
+                                      Reply reply) {
   const auto keys = keys_for_test_push(context_);
   if (!keys) {
     reply(std::unexpected(keys.error()));
@@ -79,7 +80,8 @@ void TestPushSender::send(const chat::PushSubscription& subscription, node::Dead
   context_.sender.start(*std::move(request), {}, std::move(on_response));
 }
 
-base::Result<void> TestPushSender::admit(chat::SubscriptionId subscription, std::int64_t steady_ms) {
+base::Result<void> PushTestNotificationSender::admit(chat::SubscriptionId subscription,
+                                                     std::int64_t steady_ms) {
   const std::scoped_lock lock(mutex_);
   std::erase_if(recent_tests_ms_,
                 [&](const auto& test) { return steady_ms - test.second >= kMinTestInterval_ms; });
@@ -97,7 +99,7 @@ base::Result<void> TestPushSender::admit(chat::SubscriptionId subscription, std:
   return {};
 }
 
-void TestPushSender::finish(const service::DeliveryAttempt& attempt, Reply reply) {
+void PushTestNotificationSender::finish(const service::DeliveryAttempt& attempt, Reply reply) {
   {
     const std::scoped_lock lock(mutex_);
     --running_tests_;

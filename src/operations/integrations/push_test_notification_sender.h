@@ -1,7 +1,7 @@
-// TestPushSender sends the test notifications that users request. A test push leaves from the node that got
-// the call, and is not retried, so the user sees the push service's response at once. A user chooses a
-// subscription's URL, and could thus use test pushes to flood a server. So this class limits how often one
-// subscription can be tested, and how many test pushes run at once. Thread-safe.
+// PushTestNotificationSender sends the test notifications that users request. A test push leaves from the
+// node that got the call, and is not retried, so the user sees the push service's response at once. A user
+// chooses a subscription's URL, and could thus use test pushes to flood a server. So this class limits how
+// often one subscription can be tested, and how many test pushes run at once. Thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@
 
 namespace parley::operations {
 
-class TestPushSender {
+class PushTestNotificationSender {
  public:
   using Reply = service::IntegrationsApi::Reply<service::DeliveryAttempt>;
 
@@ -23,7 +23,7 @@ class TestPushSender {
   static constexpr std::int64_t kMinTestInterval_ms = 2'000;  // For one subscription.
 
   // This object must outlive the requests that it has started through `context.sender`.
-  explicit TestPushSender(DeliveryContext context) : context_(std::move(context)) {}
+  explicit PushTestNotificationSender(DeliveryContext context) : context_(std::move(context)) {}
 
   // Blocks while it reads the state, but does not wait for the push service. Calls `reply` with the result.
   void send(const chat::PushSubscription& subscription, node::Deadline deadline, Reply reply);
