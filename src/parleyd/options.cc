@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/cluster_size_limit.h"
 #include "base/net/listen_address.h"
 #include "base/node_id_limit.h"
 #include "base/text/parse_decimal.h"
@@ -14,7 +15,6 @@
 namespace parley::parleyd {
 namespace {
 
-constexpr std::size_t kMaxNodes = 9;
 constexpr std::uint32_t kMaxPriority = 1'000;
 
 // Always parses in base 10, so "010" is ten and "0x10" is invalid.
@@ -75,9 +75,9 @@ Parsed<void> check_list(const std::vector<ListedPeer>& peers) {
                              base::to_string(peer->address));
     }
   }
-  if (peers.size() > kMaxNodes) {
-    return std::unexpected("a cluster can have at most " + std::to_string(kMaxNodes) + " nodes, not " +
-                           std::to_string(peers.size()));
+  if (peers.size() > base::kMaxClusterNodes) {
+    return std::unexpected("a cluster can have at most " + std::to_string(base::kMaxClusterNodes) +
+                           " nodes, not " + std::to_string(peers.size()));
   }
   return {};
 }
@@ -167,9 +167,9 @@ Parsed<std::vector<base::Address>> parse_join(std::string_view text) {
   if (addresses.empty()) {
     return std::unexpected("the list is empty; use the form HOST:PORT");
   }
-  if (addresses.size() > kMaxNodes) {
-    return std::unexpected("a cluster can have at most " + std::to_string(kMaxNodes) + " nodes, not " +
-                           std::to_string(addresses.size()));
+  if (addresses.size() > base::kMaxClusterNodes) {
+    return std::unexpected("a cluster can have at most " + std::to_string(base::kMaxClusterNodes) +
+                           " nodes, not " + std::to_string(addresses.size()));
   }
   return addresses;
 }

@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <utility>
 
 #include "base/limits.h"
 #include "base/os/atomic_file.h"
+#include "base/os/unnamed_file.h"
 #include "base/text/format_size.h"
 #include "cli/process/exit_code.h"
 
@@ -23,11 +25,12 @@ std::unexpected<base::Error> local_file_error(std::string_view verb, const std::
 base::Result<LocalFile> spool_to_temp_file(const LocalFile& from, std::uint64_t max_bytes) {
   const char* const tmpdir = std::getenv("TMPDIR");
   const std::string folder = tmpdir != nullptr && *tmpdir != '\0' ? tmpdir : "/var/tmp";
-  std::string temp_path = folder + "/parley-XXXXXX";
-  LocalFile copy{from.path, base::FileDescriptor(::mkostemp(temp_path.data(), O_CLOEXEC))};
-  if (copy.descriptor.fd() < 0 || ::unlink(temp_path.c_str()) != 0) {
-    return local_file_error("create a temporary copy in", folder);
+  auto file = base::create_unnamed_file(folder);
+  if (!file) {
+    return std::unexpected(
+        usage_error("cannot create a temporary copy in " + folder + ": " + file.error().message()));
   }
+  LocalFile copy{from.path, *std::move(file)};
   std::string buffer(base::kChunkBytes, '\0');
   for (ssize_t read_bytes = 1; read_bytes > 0 && copy.size_bytes <= max_bytes;
        copy.size_bytes += static_cast<std::uint64_t>(read_bytes)) {

@@ -7,13 +7,12 @@
 #include <array>
 #include <ctime>
 
+#include "base/cluster_size_limit.h"
 #include "base/os/read_file.h"
 #include "cli/setup/local_node.h"
 
 namespace parley::cli::setup {
 namespace {
-
-constexpr std::size_t kMaxClusterNodes = 9;  // The same limit as in parleyd.
 
 base::Result<SettingValues> read_inviter_settings(const std::string& file) {
   if (file == kPackagedSettingsFile && ::geteuid() != 0) {
@@ -112,11 +111,11 @@ base::Result<base::NodeId> choose_invited_id(const LocalNode& node, const NodeSt
     return refusal("ID_IN_USE",
                    fmt::format("node {} is running; leave out --id to get an unused id", asked.value()));
   }
-  if (holder == nullptr && state.members.size() >= kMaxClusterNodes) {
+  if (holder == nullptr && state.members.size() >= base::kMaxClusterNodes) {
     return refusal("CLUSTER_FULL",
                    fmt::format("a cluster can have at most {} nodes; remove one first with `parley "
                                "cluster remove`",
-                               kMaxClusterNodes));
+                               base::kMaxClusterNodes));
   }
   if (!asked.is_none()) {
     return asked;

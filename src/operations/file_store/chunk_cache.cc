@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/os/unnamed_file.h"
 #include "blobs/store.h"
 
 namespace parley::operations {
@@ -21,22 +22,20 @@ namespace {
 constexpr std::uint64_t kMinExtentBytes = 16UL * 1024;
 constexpr std::chrono::hours kCachePurgeInterval{8};
 
-int create_nameless_file(const std::string& folder) {
-  std::string path = folder + "/file-cache-XXXXXX";
-  const int fd = ::mkostemp(path.data(), O_CLOEXEC);
-  if (fd < 0) {
-    spdlog::warn("cannot create the cache of the file store in {}: {}", folder,
-                 std::generic_category().message(errno));
-  } else {
-    ::unlink(path.c_str());
+// Returns an invalid descriptor if the file cannot be created. The cache then stays empty.
+base::FileDescriptor create_cache_file(const std::string& folder) {
+  auto file = base::create_unnamed_file(folder);
+  if (!file) {
+    spdlog::warn("cannot create the cache of the file store in {}: {}", folder, file.error().message());
+    return base::FileDescriptor(-1);
   }
-  return fd;
+  return *std::move(file);
 }
 
 }  // namespace
 
 ChunkCache::ChunkCache(const std::string& folder, std::uint64_t max_bytes)
-    : file_(create_nameless_file(folder)), max_bytes_(max_bytes) {}
+    : file_(create_cache_file(folder)), max_bytes_(max_bytes) {}
 
 bool ChunkCache::contains(const base::BlobHash& hash) const {
   const std::scoped_lock lock(mutex_);

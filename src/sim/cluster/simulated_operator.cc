@@ -4,6 +4,7 @@
 #include <array>
 #include <variant>
 
+#include "base/cluster_size_limit.h"
 #include "raft/membership.h"
 
 namespace parley::sim {
@@ -14,7 +15,6 @@ constexpr Duration kOperationTimeout{400'000};
 // timeout, because a node with a slow clock reaches that timeout late.
 constexpr Duration kMaxOperationTime = 3 * kOperationTimeout;
 constexpr Duration kReplaceDelay{1'000'000};
-constexpr std::size_t kMaxNodes = 9;  // The largest possible cluster.
 constexpr std::size_t kMaxAddedNodes = 4;
 constexpr std::size_t kMinMembers = 3;
 
@@ -120,7 +120,8 @@ bool SimulatedOperator::replace_disk(SimulatedNode& node) {
 }
 
 bool SimulatedOperator::add_node() {
-  if (cluster_.nodes.size() >= std::min(kMaxNodes, cluster_.context.listed.size() + kMaxAddedNodes)) {
+  if (cluster_.nodes.size() >=
+      std::min(base::kMaxClusterNodes, cluster_.context.listed.size() + kMaxAddedNodes)) {
     return false;
   }
   SimulatedNode& node = cluster_.add_node();
