@@ -5,6 +5,7 @@ parley_test(base_test
     ascii_test.cc
     base64_test.cc
     bounded_queue_test.cc
+    cancellation_poller_test.cc
     closest_name_test.cc
     crc32c_test.cc
     ensure_test.cc
@@ -20,6 +21,7 @@ parley_test(base_test
     terminal_escaping_test.cc
     time_zone_test.cc
     trim_and_split_test.cc
+    unnamed_file_test.cc
     utf8_test.cc
     web_address_test.cc
   DEPENDS parley_base parley_base64 parley_time_zone)

@@ -28,7 +28,7 @@ TEST(HostResolver, ReturnsNumericAddressesAtOnceAndResolvesNames) {
   }
   const auto local = resolver.resolve("localhost", generous_deadline());
   ASSERT_TRUE(local);
-  EXPECT_THAT(*local, testing::Each(testing::AnyOf("127.0.0.1", "::1")));
+  EXPECT_THAT(*local, ::testing::Each(::testing::AnyOf("127.0.0.1", "::1")));
   EXPECT_EQ(resolver.resolve("no..host", generous_deadline()), std::unexpected(ResolveError::no_such_host));
 }
 

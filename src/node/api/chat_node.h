@@ -101,8 +101,8 @@ class BackupSink {
   // Returns true while earlier pieces are still unsent. The node then delays the next piece.
   [[nodiscard]] virtual bool is_backlogged() = 0;
   // Returns false if the receiver has gone away. `is_stale` is true if the read barrier before the backup
-  // failed, so the backup may lack the newest writes. While the state is being copied, the node passes empty
-  // pieces to check that the receiver is still there.
+  // failed, so the backup may lack the newest writes. While the state is being copied and verified, the node
+  // passes empty pieces to check that the receiver is still there.
   [[nodiscard]] virtual bool on_piece(std::string bytes, base::Position position, bool is_stale) = 0;
   virtual void on_end(const base::Result<void>& end) = 0;
 };

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/threads/cancellation_poller.h"
 #include "node/recovery/await_callback.h"
 #include "node/recovery/copied_state.h"
 #include "node/util/thread_name.h"
@@ -166,8 +167,11 @@ backup::SourceResult BackupMaker::open_copy(std::uint64_t file_number, const std
         .message = failure.message, .is_disk_full = failure.cause == CopyFailure::Cause::disk_full});
   }
   const auto now_unix_ms = static_cast<std::uint64_t>(node_.server_time_unix_ms());
-  if (const auto opened = source->open(files_, *size_bytes, now_unix_ms, stop); !opened) {
-    return std::unexpected(backup::SourceError{opened.error()});
+  // Verifying the copy takes seconds per GB. A cancelled backup must not block the next one for that long.
+  const base::CancellationPoller poller(stop, is_cancelled, BackupCopyLimits().poll_interval);
+  if (const auto opened = source->open(files_, *size_bytes, now_unix_ms, poller.token()); !opened) {
+    const bool was_cancelled = poller.token().stop_requested() && !stop.stop_requested();
+    return std::unexpected(backup::SourceError{was_cancelled ? "it was cancelled" : opened.error()});
   }
   return source;
 }

@@ -71,6 +71,24 @@ class FreshnessSink final : public BackupSink {
   bool is_stale_ = false;
 };
 
+// Acts like a client that has disconnected, and reports the error with which its backup ends.
+class DisconnectedSink final : public BackupSink {
+ public:
+  std::future<std::string> error_message() { return error_message_.get_future(); }
+
+  bool is_backlogged() override { return false; }
+  bool on_piece(std::string bytes, base::Position, bool) override {
+    EXPECT_TRUE(bytes.empty()) << "the backup was completed for a client that had gone";
+    return false;
+  }
+  void on_end(const base::Result<void>& end) override {
+    error_message_.set_value(end ? "" : end.error().message);
+  }
+
+ private:
+  std::promise<std::string> error_message_;
+};
+
 class FilesTest : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -166,6 +184,14 @@ TEST_F(FilesTest, UploadsSearchesAndBackupsRunConcurrently) {
     }
   }
   EXPECT_TRUE(wait_until([&] { return do_all_nodes_have_blobs(3UL * kEach); }));
+}
+
+TEST_F(FilesTest, CancelledBackupEndsBeforeItsCopyIsVerified) {
+  const auto sink = std::make_shared<DisconnectedSink>();
+  auto error_message = sink->error_message();
+  cluster_.node(1).back_up(sink);
+  EXPECT_EQ(error_message.get(), "The backup failed: it was cancelled.");
+  EXPECT_FALSE(cluster_.node(1).blob_router().is_deletion_paused());
 }
 
 TEST_F(FilesTest, BackupPausesDeletionBeforeItsReadBarrierHasPassed) {
