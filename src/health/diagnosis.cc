@@ -188,7 +188,7 @@ struct NodeCheck {
 
 std::vector<NodeCheck> node_checks(const Observer& observer) {
   return {{"nodes", check_readiness, "no node reports a problem"},
-          {"disk", check_disk, "free space and speed are sufficient"},
+          {"disk", check_disk, "free space is sufficient, and log writes are fast enough"},
           {"files", check_files, "no node is missing an uploaded file"},
           {"clock", [observer](const NodeReport& node) { return check_clock(node, observer); },
            "the clocks are within 5 s of " + observer.machine + "'s"}};

@@ -14,6 +14,12 @@ namespace {
 
 constexpr std::chrono::seconds kInternalReadTimeout{10};
 
+// A stale read goes straight to the apply queue, where it would wait for as long as a stall lasts.
+void fail_during_apply_stall(PendingRead& read) {
+  fail(read, base::NodeProblem::state_unreadable,
+       "This node cannot read its state, because its disk is not responding. Try another node.");
+}
+
 }  // namespace
 
 RequestIntake::RequestIntake(const ReplicaLimits& limits, const StatusBoard& board, CoreInbox& inbox,
@@ -70,10 +76,8 @@ void RequestIntake::read(ReadMode mode, Deadline deadline, ReadCallback done) {
     fail(pending, base::Code::unavailable, "NOT_FOUNDED", "This node is not part of a cluster yet.");
     return;
   }
-  // A stale read would wait in the apply queue for as long as the stall lasts.
   if (mode == ReadMode::stale && board_.is_apply_stalled()) {
-    fail(pending, base::NodeProblem::state_unreadable,
-         "This node cannot read its state, because its disk is not responding. Try another node.");
+    fail_during_apply_stall(pending);
     return;
   }
   auto permit = Permit::try_acquire(read_permits_);
@@ -97,10 +101,15 @@ void RequestIntake::read(ReadMode mode, Deadline deadline, ReadCallback done) {
 }
 
 void RequestIntake::read_applied(ReadCallback done) {
-  ApplyWork work = PendingRead{.mode = ReadMode::stale,
-                               .deadline = std::chrono::steady_clock::now() + kInternalReadTimeout,
-                               .done = std::move(done),
-                               .permit = {}};
+  PendingRead pending{.mode = ReadMode::stale,
+                      .deadline = std::chrono::steady_clock::now() + kInternalReadTimeout,
+                      .done = std::move(done),
+                      .permit = {}};
+  if (board_.is_apply_stalled()) {
+    fail_during_apply_stall(pending);
+    return;
+  }
+  ApplyWork work = std::move(pending);
   if (!apply_queue_.try_push(std::move(work))) {
     fail_unqueued(std::get<PendingRead>(work));
   }

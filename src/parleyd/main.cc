@@ -9,7 +9,7 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
-#include <future>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,9 +17,11 @@
 #include <utility>
 #include <vector>
 
+#include "base/cluster_size_limit.h"
 #include "base/net/address.h"
 #include "base/net/grpc_dns_resolver.h"
 #include "base/os/standard_descriptors.h"
+#include "base/threads/interruptible_sleep.h"
 #include "base/version.h"
 #include "chat/state_machine.h"
 #include "gateway/admin_socket.h"
@@ -53,6 +55,7 @@ constexpr int kCannotStart = 1;
 // How long calls in progress may continue when the node stops.
 constexpr auto kShutdownGracePeriod = std::chrono::milliseconds(2'000);
 constexpr auto kTaskStopTimeout = std::chrono::seconds(10);
+constexpr auto kSlowStopWarningDelay = std::chrono::seconds(10);
 
 node::ReplicaOptions replica_options(const Options& options, const node::BootstrapGuard& guard,
                                      std::shared_ptr<gateway::EventLoop> loop) {
@@ -68,6 +71,7 @@ node::ReplicaOptions replica_options(const Options& options, const node::Bootstr
   }
   replica.bootstrap_guard = guard;
   replica.priority = options.priority;
+  replica.limits.membership_policy.max_members = base::kMaxClusterNodes;
   replica.solo_bootstrap_delay = 2 * gateway::PeerTransportOptions().max_backoff;
   replica.peer_address = base::to_string(options.advertise_peer);
   replica.client_address = base::to_string(options.advertise_client);
@@ -227,20 +231,36 @@ operations::OperationsSettings operations_settings(const Options& options, const
   return settings;
 }
 
+// Returns a thread that runs `action` after `delay`, unless the thread object is destroyed first.
+[[nodiscard]] std::jthread start_timer(std::chrono::seconds delay, std::function<void()> action) {
+  return std::jthread([delay, action = std::move(action)](const std::stop_token& stop) {
+    if (base::sleep_unless_stopped(delay, stop)) {
+      action();
+    }
+  });
+}
+
 // Stops the background tasks, or exits the process if they do not stop within kTaskStopTimeout. A task cannot
 // react to a stop request while it is blocked in a system call, for example on a backup folder whose file
 // server is down. Exiting without cleaning up is safe, because the node recovers as it does after a crash.
 void stop_tasks_or_exit(operations::Operations& tasks, int exit_code) {
-  std::promise<void> stopped;
-  const std::jthread timer([is_stopped = stopped.get_future(), exit_code] {
-    if (is_stopped.wait_for(kTaskStopTimeout) == std::future_status::timeout) {
-      spdlog::error("a background task did not stop in time, so the node exits without waiting for it");
-      spdlog::default_logger()->flush();
-      std::_Exit(exit_code);
-    }
+  const std::jthread timer = start_timer(kTaskStopTimeout, [exit_code] {
+    spdlog::error("a background task did not stop in time, so the node exits without waiting for it");
+    spdlog::default_logger()->flush();
+    std::_Exit(exit_code);
   });
   tasks.stop();
-  stopped.set_value();
+}
+
+// Stops the replica, and logs a warning if that takes long. There is no time limit, because a slow disk may
+// need a long time for the last commit of the state.
+void stop_replica(node::Replica& replica) {
+  const std::jthread timer = start_timer(kSlowStopWarningDelay, [] {
+    spdlog::warn(
+        "still stopping, because an operation on the data folder has not finished; check the disk. Killing "
+        "the process loses no acknowledged message");
+  });
+  replica.stop();
 }
 
 // Serves clients until the node stops, and returns whether the process must restart itself. At shutdown,
@@ -262,7 +282,7 @@ bool serve(const Options& options, const Network& network, node::Replica& replic
   service.begin_shutdown();
   stop_tasks_or_exit(tasks, must_restart ? EXIT_FAILURE : EXIT_SUCCESS);
   network.gateway.stop(kShutdownGracePeriod);
-  replica.stop();
+  stop_replica(replica);
   network.transport.stop();
   // Work that is queued on the loop refers to `service`, so the loop must stop before this function returns
   // and destroys `service`.

@@ -16,7 +16,7 @@ struct LocalHealth {
   [[nodiscard]] bool can_apply() const { return apply.reason.empty() && !is_apply_stalled; }
   [[nodiscard]] bool may_lead() const { return can_apply() && !is_stopping; }
 
-  // Explains why can_apply() is false.
+  // Explains why can_apply() is false. Returns an empty string if can_apply() is true.
   [[nodiscard]] std::string apply_problem() const {
     return is_apply_stalled ? "an operation on the state file is taking too long; check the disk"
                             : apply.reason;

@@ -144,7 +144,10 @@ bool WriteForwarder::try_dispatch_front(SteadyTime now) {
     if (!is_leaderless(now)) {
       return false;
     }
-    fail(write, base::NodeProblem::no_leader, "No leader: a majority of the nodes cannot be reached.");
+    fail(write, base::NodeProblem::no_leader,
+         apply_problem_.empty()
+             ? "No leader: a majority of the nodes cannot be reached."
+             : "No leader, and this node cannot apply committed entries: " + apply_problem_);
     return true;
   }
   if (write.deadline <= now) {

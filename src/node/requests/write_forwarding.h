@@ -65,6 +65,9 @@ class WriteForwarder {
   // refuses all client writes except those that release disk space. At SpaceLevel::exhausted, it refuses
   // those too. `reason` is the error message for the clients.
   void set_space_level(SpaceLevel level, std::string reason);
+  // Sets why this node cannot apply entries, or an empty string if it can. While there is no leader, the
+  // error for a write names this problem, because on a single server it is the only cause.
+  void set_apply_problem(std::string problem) { apply_problem_ = std::move(problem); }
   // Passes the log's new status, such as a change of leader, to this class. Call this whenever
   // LogOutput::status_changed is set.
   void on_status(const LogStatus& status, SteadyTime now);
@@ -115,6 +118,7 @@ class WriteForwarder {
   std::optional<SteadyTime> leaderless_since_;
   SpaceLevel space_level_ = SpaceLevel::ample;
   std::string disk_full_message_;
+  std::string apply_problem_;
   std::deque<PendingWritePtr> waiting_;
   std::deque<Proposed> proposed_;  // Ordered by position. All entries have the same term.
   // Identifies the forwarded writes in proposed_, so that a write that a follower resends with the same

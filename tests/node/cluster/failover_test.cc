@@ -638,6 +638,9 @@ TEST(Failover, LeaderWithHangingStateFileHandsOver) {
     const auto read = cluster.read(hung, mode, [](chat::Reader&) {});
     EXPECT_TRUE(!read && is_state_broken(read.error()));
   }
+  const auto sink = std::make_shared<WatchCollector>();
+  const auto watch = cluster.node(hung).watch(make_watch_start(anna), sink);
+  EXPECT_TRUE(wait_until([&] { return sink->end_error().has_value(); })) << "a new watch must fail";
   const auto forwarded = cluster.write(hung, cluster.message(anna, anna, "through the hung node"));
   EXPECT_TRUE(forwarded && forwarded->verdict == chat::Verdict::done);
   disks.at(hung)->set_hanging(false);
@@ -645,6 +648,26 @@ TEST(Failover, LeaderWithHangingStateFileHandsOver) {
   load.stop();
   cluster.wait_until_caught_up();
   expect_exactly_once(cluster, load, anna);
+}
+
+TEST(Failover, SingleServerWithHangingStateFileNamesTheCause) {
+  const auto disks = make_state_disks(1);
+  TestCluster cluster(1, [&](ReplicaOptions& options) {
+    use_default_no_leader_timeout(options);
+    options.sqlite_vfs = disks.at(1)->name();
+    options.limits.apply.stall_timeout = std::chrono::seconds(4);
+  });
+  const TestUser anna = start_with_user(cluster);
+  WriteLoad load(replicas(cluster), anna, 1);
+  disks.at(1)->set_hanging(true);
+  EXPECT_TRUE(wait_until([&] { return !cluster.node(1).status().is_leader; }));
+  const auto refused = cluster.write(1, cluster.message(anna, anna, "during the hang"));
+  disks.at(1)->set_hanging(false);
+  load.stop();
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().reason, "NO_LEADER");
+  EXPECT_TRUE(refused.error().message.contains("the state file is taking too long"))
+      << refused.error().message;
 }
 
 // Scenario J3 of tests/scenarios.md. The followers commit an entry that the leader's stalled disk has not
