@@ -6,6 +6,7 @@
 #include <chrono>
 #include <variant>
 
+#include "base/ensure.h"
 #include "node/log/timestamped_entry.h"
 #include "raft/membership.h"
 
@@ -203,7 +204,11 @@ void CoreLoop::on_message(const raft::Member& from, PeerMessage& message) {
   } else if (auto* call_reply = std::get_if<CallReply>(&message)) {
     calls_.on_reply(from, std::move(*call_reply), now_);
   } else if (const auto* request = std::get_if<SnapshotRequest>(&message)) {
-    snapshot_manager_.on_request(from, *request, now_);
+    // A peer may still ask for a snapshot after this node has been wiped. Without the bootstrap record, this
+    // node could not finish a snapshot, and the unfinished snapshot would block all later ones.
+    if (bootstrap_.record()) {
+      snapshot_manager_.on_request(from, *request, now_);
+    }
   } else if (auto* piece = std::get_if<SnapshotPiece>(&message)) {
     snapshot_installer_.on_piece(from, std::move(*piece), now_);
   } else if (const auto* join = std::get_if<JoinRequest>(&message)) {
@@ -321,6 +326,7 @@ void CoreLoop::handle(PrepareStop&) {
 void CoreLoop::on_health_changed() {
   log_.set_may_lead(health_.may_lead() && !removal_.is_removed());
   calls_.set_may_serve(health_.may_lead());
+  writes_.set_apply_problem(health_.apply_problem());
   // If this node is no longer eligible to lead, give up leadership now instead of at the next tick. When the
   // applier fails, it returns its unfinished writes so that they are retried. If this node were still the
   // leader, it would propose those writes again although it cannot apply them.
@@ -340,9 +346,9 @@ void CoreLoop::handle(StateCopied& copied) {
     spdlog::warn("node {}: could not copy the state for a snapshot: {}", self_.id.value(),
                  copied.failure->message);
   }
-  if (bootstrap_.record()) {
-    snapshot_manager_.on_copied(copied, *bootstrap_.record(), now_);
-  }
+  const auto& record = bootstrap_.record();
+  base::ensure(record.has_value(), "a snapshot is created only after the bootstrap record is known");
+  snapshot_manager_.on_copied(copied, *record, now_);
 }
 
 void CoreLoop::handle(SnapshotFinalized& finalized) {

@@ -58,7 +58,10 @@ class FakePorts final : public CorePorts {
     return compaction_limit;
   }
   [[nodiscard]] bool submit_snapshot_job(SnapshotJob& /*job*/) override { return true; }
-  [[nodiscard]] bool copy_state(std::uint64_t /*id*/, const std::string& /*file*/) override { return true; }
+  [[nodiscard]] bool copy_state(std::uint64_t /*id*/, const std::string& /*file*/) override {
+    ++state_copies;
+    return true;
+  }
   [[nodiscard]] bool quarantine_state(base::Position hashed_at) override {
     quarantined.push_back(hashed_at);
     return true;
@@ -109,6 +112,7 @@ class FakePorts final : public CorePorts {
   bool is_watch_open = false;
   int rejected_submissions = 0;
   int address_reads = 0;
+  int state_copies = 0;
   std::uint64_t last_batch = 0;
   std::vector<raft::StorageBatch> stored;
   std::vector<ApplyItem> applied;
@@ -209,6 +213,23 @@ TEST_F(CoreLoopTest, RetriesBootstrapOfferUntilLinkAcceptsIt) {
 // 4's join request to the leader. A node forwards a join request only if the leader's Hello shows that the
 // leader supports such requests. Nodes 2 and 3, which lead in turn, sent their only Hellos before the
 // bootstrap, so the node under test must remember those early Hellos.
+// A peer that was downloading a snapshot from this node keeps asking for it after this node has been wiped.
+TEST_F(CoreLoopTest, SnapshotRequestBeforeBootstrapDoesNotBlockLaterSnapshots) {
+  const auto request_snapshot = [this] {
+    PeerMessagesReceived received{.from = member(2), .messages = {}, .permit = {}};
+    received.messages.emplace_back(SnapshotRequest{});
+    std::deque<CoreEvent> events;
+    events.emplace_back(std::move(received));
+    run_iteration(std::move(events));
+  };
+  request_snapshot();
+  EXPECT_EQ(ports_.state_copies, 0);
+  bootstrap_cluster();
+  ports_.state_copies = 0;
+  request_snapshot();
+  EXPECT_EQ(ports_.state_copies, 1);
+}
+
 TEST_F(CoreLoopTest, ForwardsJoinRequestToEachNewLeader) {
   bootstrap_cluster();
   ports_.has_links = true;
