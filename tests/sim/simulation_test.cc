@@ -107,6 +107,20 @@ TEST(Simulation, KeepsPromisesAndEmptiesTheLogsWhilePurgingOften) {
   }
 }
 
+TEST(Simulation, KeepsPromisesWhileApplyThreadsHang) {
+  std::uint64_t seed = 0;
+  bool was_detected = false;
+  for (const std::uint32_t nodes : {1U, 3U, 3U, 3U, 3U, 5U}) {
+    do {
+      ++seed;
+    } while (!features_of(seed).hangs_apply_threads);
+    const RunResult result = run_seed({.seed = seed, .nodes = nodes});
+    EXPECT_EQ(result.violation, std::nullopt) << "--nodes " << nodes << " --seed " << seed;
+    was_detected = was_detected || result.faults.contains("apply_stall_detected");
+  }
+  EXPECT_TRUE(was_detected);
+}
+
 TEST(Simulation, KeepsPromisesWithOtherClusterSizes) {
   for (const std::uint32_t nodes : {1U, 2U, 4U, 7U}) {
     const SeedRange seeds{.options = {.nodes = nodes}, .last = kSeeds / 60 + 1};

@@ -281,7 +281,9 @@ void LogChecker::on_apply(const raft::Member& member, const raft::Entry& entry) 
                                           member.id.value(), entry.index.value(), disk.applied.value()));
   }
   disk.applied = entry.index;
-  if (disk.term_at(entry.index) != entry.term) {
+  // While the entry waited in the apply queue, the node may have stored a snapshot that includes the entry.
+  const bool is_in_stored_snapshot = entry.index < disk.base;
+  if (!is_in_stored_snapshot && disk.term_at(entry.index) != entry.term) {
     history_.report_violation(fmt::format("node {} applied entry {}, which it has not stored",
                                           member.id.value(), entry.index.value()));
   }

@@ -41,6 +41,7 @@ SimulatedCluster::SimulatedCluster(const ClusterOptions& options, TraceListener 
               .log_write = options.log_write,
               .retention = options.retention,
               .membership_policy = options.membership_policy,
+              .apply_stall_timeout = options.apply_stall_timeout,
               .has_priorities = options.has_priorities,
               .planted_bug = options.planted_bug} {
   for (const base::NodeId id : node_ids(options.nodes)) {

@@ -2,6 +2,7 @@
 // the checkers. It injects no faults; the scenarios and the nemesis do that. Not thread-safe.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -20,6 +21,7 @@ struct ClusterOptions {
   WriteLatency log_write;
   node::LogRetention retention = kShortLog;
   raft::MembershipPolicyLimits membership_policy;
+  std::chrono::milliseconds apply_stall_timeout = node::kApplyStallTimeout;
   // If true, each node's priority for becoming the preferred leader equals its id.
   bool has_priorities = false;
 };

@@ -86,6 +86,10 @@ Nemesis::Nemesis(SimulatedCluster& cluster, SimulatedOperator& cluster_operator,
       enabled_faults_.push_back(fault);
     }
   }
+  // This fault is not in all_faults(), because one more coin toss above would change the frozen seeds' runs.
+  if (options.hangs_apply_threads) {
+    enabled_faults_.push_back({"apply_thread_hung", 1, &Nemesis::hang_apply_thread});
+  }
 }
 
 void Nemesis::start() {
@@ -471,6 +475,14 @@ bool Nemesis::stall_disk_for_long() {
   return true;
 }
 
+bool Nemesis::hang_apply_thread() {
+  SimulatedNode& node = leader_or_any();
+  const Duration time = rng_.between(kLongStallMin, kLongStallMax);
+  context_.trace.record_for(node.id(), "has an apply thread that hangs for {} ms", time.count() / 1'000);
+  node.hang_apply_thread(time);
+  return true;
+}
+
 bool Nemesis::fill_state_disk() {
   SimulatedNode& node = leader_or_any();
   context_.trace.record_for(node.id(), "has no free space for its state");
@@ -509,6 +521,7 @@ bool Nemesis::move_wall_clock() {
 
 void Nemesis::heal(SimulatedNode& node) {
   node.stall_disk(Duration(0));
+  node.hang_apply_thread(Duration(0));
   node.fill_state_disk(false);
   node.set_speed(100);
   node.thaw();

@@ -23,6 +23,7 @@ namespace parley::sim {
 struct NemesisOptions {
   std::uint64_t max_faults = UINT64_MAX;
   bool changes_members = false;
+  bool hangs_apply_threads = false;
 };
 
 class Nemesis {
@@ -48,7 +49,8 @@ class Nemesis {
   [[nodiscard]] const Counts& counts() const { return counts_; }
   [[nodiscard]] std::uint64_t fault_count() const { return fault_count_; }
 
-  // Returns the names of the faults that are possible in a cluster of this size.
+  // Returns the names of the faults that are possible in a cluster of this size. The list leaves out the
+  // fault that NemesisOptions::hangs_apply_threads enables.
   [[nodiscard]] static std::vector<std::string_view> kinds(std::size_t nodes);
 
  private:
@@ -102,6 +104,7 @@ class Nemesis {
 
   bool stall_disk();
   bool stall_disk_for_long();
+  bool hang_apply_thread();
   bool fill_state_disk();
   bool fail_state_sync();
   bool clock_fast() { return change_speed(rng_.between(105, 200)); }

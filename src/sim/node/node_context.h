@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "node/apply/applier.h"
 #include "node/peer/peer_message.h"
 #include "node/snapshot/log_compactor.h"
 #include "node/util/steady_time.h"
@@ -80,6 +81,7 @@ struct NodeContext {
   WriteLatency log_write;
   node::LogRetention retention = kShortLog;
   raft::MembershipPolicyLimits membership_policy{};
+  std::chrono::milliseconds apply_stall_timeout = node::kApplyStallTimeout;
   bool has_priorities = false;  // If true, each node's priority equals its id.
   PlantedBug planted_bug = PlantedBug::none;
   DriftingClock clock;

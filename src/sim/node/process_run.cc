@@ -65,6 +65,7 @@ SimulatedNode::ProcessRun::ProcessRun(SimulatedNode& owner, node::DataFolder fol
                            .client_address = "client:1",
                            .http_address = "http:1"},
              .tick = kTick,
+             .apply_stall_timeout = context_.apply_stall_timeout,
              .writes = {},
              .reads = {},
              .calls = {},
@@ -175,6 +176,10 @@ void SimulatedNode::ProcessRun::publish_status(node::NodeStatus status, std::int
                               status.log_entries);
   } else if (status_.is_leader && !status.is_leader) {
     context_.trace.record_for(self_.id, "is no longer leader; its term is {}", status.term);
+  }
+  if (status.is_apply_stalled && !status_.is_apply_stalled) {
+    context_.trace.record_for(self_.id, "detects that its apply thread hangs");
+    context_.history.count_event("apply_stall_detected");
   }
   blobs_.on_status(status, freshness_.age_ms(freshness_.current_as_of()));
   status_ = std::move(status);
@@ -393,6 +398,11 @@ bool SimulatedNode::ProcessRun::apply(node::ApplyBatch& batch) {
   }
   if (context_.planted_bug == PlantedBug::skip_entry && owner_.rng_.chance(1) && !batch.items.empty()) {
     batch.items.pop_back();
+  }
+  // When the Raft core installs a snapshot, it stops counting the entries that it delivered before. If the
+  // apply thread hangs, the queue can hold those entries in addition to FlowConfig::max_unapplied_bytes.
+  if (batch.change && !batch.change->position.is_none()) {
+    to_apply_bytes_ = 0;
   }
   for (const node::ApplyItem& item : batch.items) {
     to_apply_bytes_ += item.entry.data.size_bytes();

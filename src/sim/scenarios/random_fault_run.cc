@@ -36,6 +36,9 @@ constexpr raft::MembershipPolicyLimits kQuickPolicy{
     .lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 60, .patience_ticks = 75, .forgiven_ticks = 500};
 constexpr raft::MembershipPolicyLimits kPatientPolicy{.lives_ticks = 25, .settled_ticks = 10};
 constexpr std::uint64_t kLongSettledTicks = 75;
+// Shorter than most of the hangs that the nemesis injects, but longer than the second for which an idle apply
+// thread sleeps.
+constexpr std::chrono::milliseconds kShortApplyStallTimeout{1'500};
 
 SQLite::Database open_state(const SimulatedNode& node) {
   const chat::StateOptions state = node.state_options();
@@ -138,11 +141,15 @@ RandomFaultRun::RandomFaultRun(const RunOptions& options, TraceListener listener
                 .flow = draw_flow(Rng(options.seed)),
                 .log_write = {},
                 .retention = draw_retention(options.seed),
-                .membership_policy = policy_limits_for(features_)},
+                .membership_policy = policy_limits_for(features_),
+                .apply_stall_timeout =
+                    features_.hangs_apply_threads ? kShortApplyStallTimeout : node::kApplyStallTimeout},
                std::move(listener)),
       operator_(cluster_, cluster_.rng.fork(), features_.uploads_files ? &files_ : nullptr),
       nemesis_(cluster_, operator_, cluster_.rng.fork(),
-               {.max_faults = options.max_faults, .changes_members = features_.changes_members}) {}
+               {.max_faults = options.max_faults,
+                .changes_members = features_.changes_members,
+                .hangs_apply_threads = features_.hangs_apply_threads}) {}
 
 // Returns true if a voter's committed state is known to be behind another voter's, or behind a position that
 // a client has seen. This is a cheap check to run before are_states_equal(), which is slow because it opens

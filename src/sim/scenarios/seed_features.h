@@ -43,6 +43,9 @@ struct SeedFeatures {
 
   // The nodes begin a purge round about every second (docs/purging.md).
   bool purges_often = false;
+
+  // The nemesis makes apply threads hang, and the nodes detect such a hang sooner than usual (rule 16).
+  bool hangs_apply_threads = false;
 };
 
 [[nodiscard]] constexpr SeedFeatures features_of(std::uint64_t seed) {
@@ -57,7 +60,8 @@ struct SeedFeatures {
           .sends_extra_commands = seed % 4 == 1,
           .checks_activity = seed % 8 == 1,
           .checks_integrations = !is_frozen && seed % 5 == 3,
-          .purges_often = !is_frozen && seed % 7 == 0};
+          .purges_often = !is_frozen && seed % 7 == 0,
+          .hangs_apply_threads = !is_frozen && seed % 11 == 2};
 }
 
 }  // namespace parley::sim
