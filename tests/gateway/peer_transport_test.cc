@@ -595,21 +595,101 @@ class OversizedFramePeer : public grpc::CallbackGenericService {
   std::atomic<int> calls_ = 0;
 };
 
-TEST(PeerTransport, DisconnectsGrpcPeerThatSendsOversizedFrame) {
-  OversizedFramePeer service;
-  int port = 0;
+// Serves `service` on a free loopback port, and stores the port's number in `port`.
+std::unique_ptr<grpc::Server> start_grpc_peer(grpc::CallbackGenericService& service, int& port) {
   grpc::ServerBuilder builder;
   builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
   builder.RegisterCallbackGenericService(&service);
   // Let the fake peer accept any number of keepalive pings. By default, a gRPC server closes the connection
   // of a client that pings often.
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
-  const auto server = builder.BuildAndStart();
+  return builder.BuildAndStart();
+}
+
+TEST(PeerTransport, DisconnectsGrpcPeerThatSendsOversizedFrame) {
+  OversizedFramePeer service;
+  int port = 0;
+  const auto server = start_grpc_peer(service, port);
   ASSERT_NE(server, nullptr);
   {
     const Peer a(member(1), 0, {.handshake_timeout = 1h});
     a.dial(2, {"127.0.0.1:" + std::to_string(port)});
     EXPECT_TRUE(wait_until([&] { return service.calls() >= 2; })) << "the first connection never ended";
+  }
+  server->Shutdown(std::chrono::system_clock::now());
+}
+
+// A gRPC peer that answers a Hello as node 2, and then reads nothing more until resume() is called. It counts
+// the writes that are forwarded to it.
+class PausedGrpcPeer : public grpc::CallbackGenericService {
+ public:
+  grpc::ServerGenericBidiReactor* CreateReactor(grpc::GenericCallbackServerContext* /*call*/) override {
+    return new Reactor(*this);  // Deletes itself in OnDone().
+  }
+  [[nodiscard]] bool is_paused() const { return paused_ != nullptr; }
+  void resume() { paused_.exchange(nullptr)->read_next(); }
+  [[nodiscard]] std::uint64_t writes() const { return writes_; }
+
+ private:
+  class Reactor : public grpc::ServerGenericBidiReactor {
+   public:
+    explicit Reactor(PausedGrpcPeer& peer) : peer_(peer) { read_next(); }
+    void read_next() { StartRead(&request_); }
+    void OnReadDone(bool ok) override {
+      if (!ok) {
+        Finish(grpc::Status::CANCELLED);
+      } else if (!std::exchange(has_answered_, true)) {
+        StartWrite(&hello_);
+      } else {
+        count_writes();
+        read_next();
+      }
+    }
+    void OnWriteDone(bool /*ok*/) override { peer_.paused_ = this; }
+    void OnDone() override { delete this; }
+
+   private:
+    void count_writes() {
+      grpc::Slice bytes;
+      ASSERT_TRUE(request_.DumpToSingleSlice(&bytes).ok());
+      const auto messages = node::decode_frame(std::string(bytes.begin(), bytes.end()));
+      ASSERT_TRUE(messages);
+      for (const node::PeerMessage& message : *messages) {
+        peer_.writes_ += std::holds_alternative<node::ForwardWrite>(message) ? 1 : 0;
+      }
+    }
+
+    PausedGrpcPeer& peer_;
+    bool has_answered_ = false;
+    grpc::ByteBuffer request_;
+    grpc::Slice hello_bytes_{
+        node::encode_frame(std::array<node::PeerMessage, 1>{node::Hello{.self = member(2)}})};
+    grpc::ByteBuffer hello_{&hello_bytes_, 1};
+  };
+
+  std::atomic<Reactor*> paused_ = nullptr;
+  std::atomic<std::uint64_t> writes_ = 0;
+};
+
+// No further message is sent after the peer resumes. So the queue drains only if the wire reports that it has
+// space again.
+TEST(PeerTransport, SendsBacklogOnceAGrpcPeerReadsAgain) {
+  PausedGrpcPeer service;
+  int port = 0;
+  const auto server = start_grpc_peer(service, port);
+  ASSERT_NE(server, nullptr);
+  {
+    Peer a(member(1), 0, {.handshake_timeout = 1h});
+    a.dial(2, {"127.0.0.1:" + std::to_string(port)});
+    ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2) && service.is_paused(); }));
+    std::uint64_t sent = 0;
+    constexpr std::uint64_t kTooMany = 10'000;
+    while (sent < kTooMany && a.send(2, sent, 100'000)) {
+      ++sent;
+    }
+    EXPECT_LT(sent, kTooMany);
+    service.resume();
+    EXPECT_TRUE(wait_until([&] { return service.writes() == sent; })) << service.writes() << " of " << sent;
   }
   server->Shutdown(std::chrono::system_clock::now());
 }
