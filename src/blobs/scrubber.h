@@ -118,8 +118,8 @@ class Scrubber {
   RoundNumber finished_;
   RoundNumber requested_;
   // The round that check_folder() requested when it last found the blob folder emptied, or none. Up to and
-  // including that round, every fetched blob counts as a replacement for a lost blob, and makes
-  // is_refilling() true.
+  // including that round, each blob that is fetched and stored counts as a replacement for a lost blob, and
+  // sets Round::is_refilling.
   RoundNumber refill_round_;
   std::vector<base::BlobHash> backlog_;  // The blobs that the last round failed to repair, sorted.
   bool is_due_ = false;

@@ -51,7 +51,8 @@ bool is_unknown_method(const grpc::Status& status) {
 // status.
 constexpr std::string_view kHttpStatusPrefix = "Received http2 header with status: ";
 
-// Explains a response that has the HTTP status `status`. A node responds to every gRPC call with status 200.
+// Explains a response whose HTTP status, `status`, is not 200. A node responds to this client's calls with
+// 200 even if they fail, so another server must have sent the response.
 std::string explain_http_status(const std::string& server, std::string_view status) {
   const bool is_gateway_error = status == "502" || status == "503" || status == "504";
   return server + " responded with HTTP status " + std::string(status) +

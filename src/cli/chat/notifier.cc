@@ -124,10 +124,11 @@ void Notifier::await_activity_item(std::uint64_t position) {
   notify_of_awaited_items();
 }
 
-// Handles each awaited position that appears among the newest unread activity items. The `order_id` of a
-// mention or quote is the position of the message or edit that created the item. Items of followed threads
-// are skipped: such an item can have the position of a reply as its `order_id`, but holds the thread's first
-// message.
+// Searches the newest unread activity items for the messages and edits in `awaited_positions_`. Removes each
+// match from that set, and notifies the user if the settings allow it. The `order_id` of a mention or quote
+// is the position of the message or edit that created the item. Items of followed threads are skipped: their
+// `order_id` can match a reply, but they hold the thread's first message, so the notification would show the
+// wrong message.
 void Notifier::notify_of_awaited_items() {
   if (awaited_positions_.empty()) {
     return;

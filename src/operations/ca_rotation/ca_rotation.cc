@@ -17,8 +17,9 @@ namespace {
 constexpr std::chrono::milliseconds kRotationIdlePoll{1'000};
 constexpr std::chrono::milliseconds kRotationActivePoll{100};
 constexpr std::chrono::milliseconds kRotationRetry{500};
-// If a recipient of the new CA is removed during a rotation, the leader begins a second rotation. A failure
-// to begin it is retried only after this longer delay, because each try can make members store a new key.
+// A node that is removed during a rotation may already have the new CA's key, so the leader then begins a
+// second rotation at the end of the first. If that fails, the leader retries only after this longer delay,
+// because each try can make members store another key.
 constexpr std::chrono::milliseconds kSecondRotationRetry{5'000};
 
 std::set<base::NodeId> rotation_members(const node::NodeStatus& status) {

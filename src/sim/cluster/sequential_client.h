@@ -45,7 +45,7 @@ class SequentialClient {
   void forget_completed_writes() { completed_.clear(); }
   [[nodiscard]] chat::RequestKey new_request();
   [[nodiscard]] chat::SessionHash new_session();
-  // Returns a number that is different for each of the client's operations.
+  // Returns a number that no earlier operation of this client has used. It also changes with each retry.
   [[nodiscard]] std::uint64_t operation_number() const { return attempt_; }
 
   SimulatedCluster& cluster_;

@@ -219,10 +219,10 @@ class DatabaseStore {
   }
 }
 
-// Saves entries in the database where possible, and otherwise in memory: the database may be unavailable or
-// full, and a private window of WebKit stores no Blobs. Once an entry is in the database, it never moves to
-// memory, even if the database fails later. If the entry did move, the database could keep its copy, and
-// another tab could then send that copy too.
+// Saves outbox entries in IndexedDB where possible, and otherwise in memory: the database may be unavailable
+// or full, and a private window of WebKit stores no Blobs. Once an entry is in the database, it never moves
+// to memory, even if the database fails later. If the entry did move, the database could keep its copy, and
+// another tab could then send the same message too.
 class FallbackStore implements Store {
   readonly isShared = true;
   readonly isFailing = computed(() => this.#listFailed.value || this.#entryFailed.value);
