@@ -141,6 +141,10 @@ std::optional<int> run_until_stopped(const node::ChatNode& node, const Options& 
   constexpr std::chrono::milliseconds kClusterPollInterval(20);
   constexpr std::chrono::milliseconds kStatusPollInterval(250);
   const auto has_cluster = [&node] { return !node.status().cluster_id.is_none(); };
+  const auto must_stop = [&node] {
+    const node::NodeStatus status = node.status();
+    return status.is_removed || status.must_wipe_and_rejoin;
+  };
   const std::string description = describe_node(options);
   std::optional<int> signal;
   const node::NodeStatus at_start = node.status();
@@ -155,17 +159,14 @@ std::optional<int> run_until_stopped(const node::ChatNode& node, const Options& 
         "different --data, or add --reset once to set the existing data aside",
         options.data_folder);
   }
-  while (!signal && !has_cluster()) {
+  // A node whose log was rolled back to empty has no cluster, and gets one only after it has restarted.
+  while (!signal && !has_cluster() && !must_stop()) {
     signal = periodic_tasks.wait(kClusterPollInterval);
   }
-  if (signal) {
+  if (signal || !has_cluster()) {
     return signal;
   }
   spdlog::info("ready: {}", description);
-  const auto must_stop = [&node] {
-    const node::NodeStatus status = node.status();
-    return status.is_removed || status.must_wipe_and_rejoin;
-  };
   while (!signal && !must_stop()) {
     recorder.update(node.status());
     signal = periodic_tasks.wait(kStatusPollInterval);

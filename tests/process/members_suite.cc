@@ -93,6 +93,33 @@ TEST(MembersSuite, NodeRestoredFromOldCopyRejoinsAsNewIncarnation) {
   finish_and_verify(cluster, cluster.ids(), workload);
 }
 
+// The copy is made before the node has joined, so the copy has an incarnation but no entries or cluster id.
+TEST(MembersSuite, NodeRestoredFromCopyWithEmptyLogRejoins) {
+  Cluster cluster({.nodes = 4, .initial_nodes = 3});
+  cluster.wait_for_leader();
+  for (const int member : {1, 2, 3}) {
+    cluster.stop(member, SIGTERM);
+  }
+  cluster.start(4);
+  ASSERT_TRUE(wait_until([&] { return cluster.log(4).contains("listening:"); })) << cluster.log(4);
+  const std::filesystem::path copy = copy_folder(cluster, 4);
+  for (const int member : {1, 2, 3}) {
+    cluster.start(member);
+  }
+  wait_until_voter(cluster, 4);
+  SendWorkload workload(cluster, "ann", "bob");
+  workload.wait_for_more(100);
+  cluster.wait_until_applied({4}, 50);
+  cluster.stop(4, SIGKILL);
+  cluster.wipe(4);
+  std::filesystem::copy(copy, cluster.data_folder(4), std::filesystem::copy_options::recursive);
+  cluster.start(4);
+  ASSERT_TRUE(wait_until([&] { return cluster.log(4).contains("emptying it so that this node can rejoin"); }))
+      << cluster.log(4);
+  expect_becomes_voter(cluster, 4, workload);
+  finish_and_verify(cluster, cluster.ids(), workload);
+}
+
 TEST(MembersSuite, NodesJoinAreReplacedAndAreRemovedUnderLoad) {
   Cluster cluster({.nodes = 5, .initial_nodes = 3});
   cluster.wait_for_leader();
