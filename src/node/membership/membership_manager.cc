@@ -20,8 +20,8 @@ constexpr std::size_t kMaxRememberedHellos = 64;
 constexpr std::size_t kMaxActiveOperations = 16;
 // A request to join is forgotten after this long. A node that still wants to join keeps repeating its Hello.
 constexpr std::chrono::seconds kJoinRequestExpiry{15};
-// Hellos with a removed id are ignored for this long, because peers that do not know of the removal yet may
-// still forward them.
+// Requests to join with a removed id are ignored for this long, because peers that do not know of the removal
+// yet may still forward them.
 constexpr std::chrono::seconds kRemovedIdQuietPeriod{3};
 // A non-member is forgotten this long after its last Hello or Raft message. The period is long because a
 // non-member, unlike a node that wants to join, does not repeat its Hello while it stays connected.
@@ -115,8 +115,12 @@ bool MembershipManager::is_barred(const Hello& hello, HelloSource source) const 
 
 void MembershipManager::on_hello(const Hello& hello, bool is_announced, HelloSource source, SteadyTime now) {
   const auto removed = removed_at_.find(hello.self.id);
-  if (is_barred(hello, source) ||
-      (removed != removed_at_.end() && now - removed->second < kRemovedIdQuietPeriod)) {
+  const bool is_in_quiet_period =
+      removed != removed_at_.end() && now - removed->second < kRemovedIdQuietPeriod;
+  // A node that has data sends its Hello only once per connection, so that Hello must not be ignored. It can
+  // come from a new member that took over the id before this node learned of the removal.
+  const bool is_from_node_with_data = source == HelloSource::direct && hello.has_cluster_id();
+  if (is_barred(hello, source) || (is_in_quiet_period && !is_from_node_with_data)) {
     return;
   }
   const base::NodeId id = hello.self.id;

@@ -61,6 +61,17 @@ TEST_F(RemovedMemberTest, AddDialsTheGivenAddressAndNotThatOfTheRemovedNode) {
   EXPECT_EQ(manager_->non_members_to_dial().at(base::NodeId(3)), "127.0.0.1:2");
 }
 
+// A node that catches up can learn of a removal long after a new node has joined with the same id. That new
+// node sends its Hello only once.
+TEST_F(RemovedMemberTest, HelloOfANewNodeWithTheRemovedIdIsRemembered) {
+  remove(3);
+  ASSERT_FALSE(manager_->supports_current_protocol(base::NodeId(3)));
+  Hello hello{.self = {base::NodeId(3), base::Incarnation(999)}, .peer_protocol = kPeerProtocol};
+  hello.cluster_id.bytes.fill(7);
+  manager_->on_hello(hello, true, HelloSource::direct, now_);
+  EXPECT_TRUE(manager_->supports_current_protocol(base::NodeId(3)));
+}
+
 // A configuration has a list of removed members. Unlike the entry that removes a node, this list survives the
 // compaction of the log. Release 0.1.1 cannot read the list, so the leader does not use the list until it has
 // proof that no member runs that release. In this test, the proof is a state format that 0.1.1 does not
