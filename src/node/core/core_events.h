@@ -69,10 +69,11 @@ struct AnnouncedAddressesRead {
 // This node is about to stop, so it should hand over leadership.
 struct PrepareStop {};
 
-using CoreEvent = std::variant<PendingWritePtr, PendingRead, PendingCallPtr, PeerMessagesReceived,
-                               HelloReceived, LinkUp, LinkDown, HelloRefused, BatchPersisted, EntriesFetched,
-                               ReturnedWrites, WriteResults, ApplyHealthChanged, AnnouncedAddressesRead,
-                               PrepareStop, StateCopied, SnapshotPieceWritten, SnapshotFinalized,
-                               SnapshotReceiveFailed, PendingAdminOperation, SpaceReport, StateHashComputed>;
+using CoreEvent =
+    std::variant<PendingWritePtr, PendingRead, PendingCallPtr, PeerMessagesReceived, HelloReceived, LinkUp,
+                 LinkDown, HelloRefused, BatchPersisted, EntriesFetched, ReturnedWrites, WriteResults,
+                 ApplyHealthChanged, AnnouncedAddressesRead, PrepareStop, StateCopied, SnapshotReadFailed,
+                 SnapshotPieceWritten, SnapshotFinalized, SnapshotReceiveFailed, PendingAdminOperation,
+                 SpaceReport, StateHashComputed>;
 
 }  // namespace parley::node

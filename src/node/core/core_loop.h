@@ -90,6 +90,7 @@ class CoreLoop final : private RaftPorts {
   void handle(PendingAdminOperation& pending);
   void handle(StateHashComputed& computed) { comparison_.on_own_hash(computed.state, now_); }
   void handle(StateCopied& copied);
+  void handle(SnapshotReadFailed& failed) { snapshot_manager_.on_read_failed(failed, now_); }
   void handle(SnapshotPieceWritten& written) { snapshot_installer_.on_piece_written(written, now_); }
   void handle(SnapshotFinalized& finalized);
   void handle(SnapshotReceiveFailed& failed);

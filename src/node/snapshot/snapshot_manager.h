@@ -39,6 +39,9 @@ class SnapshotManager {
   }
   void send_due_pieces(SteadyTime now) { sender_.send_due_pieces(log_.core().commit_index(), now); }
   void on_copied(const StateCopied& copied, const raft::BootstrapRecord& bootstrap, SteadyTime now);
+  void on_read_failed(const SnapshotReadFailed& failed, SteadyTime now) {
+    sender_.on_read_failed(failed, now);
+  }
   [[nodiscard]] bool is_sending() const { return sender_.log_hold().has_value(); }
 
  private:

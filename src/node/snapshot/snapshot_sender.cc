@@ -1,5 +1,7 @@
 #include "node/snapshot/snapshot_sender.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -135,6 +137,17 @@ void SnapshotSender::on_copied(const StateCopied& copied, std::optional<raft::Co
     send_piece(peer, ready, 0);
   }
   snapshot_ = std::move(ready);
+}
+
+void SnapshotSender::on_read_failed(const SnapshotReadFailed& failed, SteadyTime now) {
+  const auto* ready = std::get_if<Ready>(&snapshot_);
+  if (ready == nullptr || ready->id != failed.snapshot_id) {
+    return;  // That snapshot has been discarded already.
+  }
+  spdlog::warn("cannot read the snapshot for another node, and will create a new one: {}", failed.error);
+  drop_snapshot();
+  needed_bytes_ = 0;
+  retry_at_ = now + kSnapshotCreateRetryDelay;
 }
 
 void SnapshotSender::tick(SteadyTime now) {

@@ -38,6 +38,9 @@ class SnapshotSender {
   // Handles the result of copying the state. `point` is the copy's position in the log, or nullopt if the
   // copy is unusable.
   void on_copied(const StateCopied& copied, std::optional<raft::CompactionPoint> point, SteadyTime now);
+  // Discards a snapshot whose file cannot be read, so that a later request creates a new snapshot. Otherwise
+  // the receiver's repeated requests would keep the unreadable file in use.
+  void on_read_failed(const SnapshotReadFailed& failed, SteadyTime now);
   // Sends as many requested pieces as the rate limit allows. Call it in every iteration of the core loop.
   void send_due_pieces(raft::Index commit_index, SteadyTime now);
   void tick(SteadyTime now);

@@ -129,14 +129,14 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(ReadSnapshotPiece& job, const std:
   if (outgoing_name_ != job.file || !outgoing_) {
     auto opened = files_.open(path_of(job.file));
     if (!opened) {
-      return {};
+      return SnapshotReadFailed{.snapshot_id = job.piece.snapshot_id, .error = opened.error().describe()};
     }
     outgoing_ = std::move(*opened);
     outgoing_name_ = job.file;
   }
   auto data = outgoing_->read_at(job.piece.offset_bytes, kSnapshotPieceBytes);
   if (!data) {
-    return {};
+    return SnapshotReadFailed{.snapshot_id = job.piece.snapshot_id, .error = data.error().describe()};
   }
   job.piece.checksum = base::crc32c(*data);
   job.piece.data = base::Payload(std::move(*data));

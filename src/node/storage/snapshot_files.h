@@ -67,9 +67,9 @@ class SnapshotFiles {
     SnapshotPiece piece;
   };
   // A job yields a piece to send, an event for the core loop, or std::monostate. The last means that the job
-  // has no result, or that the snapshot to be sent could not be read.
-  using Outcome = std::variant<std::monostate, OutgoingPiece, SnapshotPieceWritten, SnapshotFinalized,
-                               SnapshotReceiveFailed>;
+  // has no result.
+  using Outcome = std::variant<std::monostate, OutgoingPiece, SnapshotReadFailed, SnapshotPieceWritten,
+                               SnapshotFinalized, SnapshotReceiveFailed>;
   // Executes one job. `stop` cancels the verification of a snapshot, which can take long.
   [[nodiscard]] Outcome run(SnapshotJob job, const std::stop_token& stop = {});
 

@@ -44,6 +44,11 @@ struct QuarantineStateFile {
 using SnapshotJob = std::variant<ReadSnapshotPiece, WriteSnapshotPiece, FinalizeSnapshot, DeleteStateFile,
                                  QuarantineStateFile>;
 
+// ReadSnapshotPiece failed to open or read the snapshot's file.
+struct SnapshotReadFailed {
+  std::uint64_t snapshot_id = 0;
+  std::string error;
+};
 // The result of WriteSnapshotPiece. The incoming file is now written up to `end_bytes`.
 struct SnapshotPieceWritten {
   std::uint64_t snapshot_id = 0;

@@ -28,5 +28,17 @@ TEST(SnapshotFilesTest, SyncsIncomingSnapshotOnceForEveryTwoMebibytes) {
   }
 }
 
+TEST(SnapshotFilesTest, ReportsAnOutgoingSnapshotThatCannotBeOpened) {
+  sim::FaultyFileSystem disk(1);
+  ASSERT_TRUE(disk.make_folder("data").has_value());
+  SnapshotFiles files(disk, "data", {});
+  const SnapshotFiles::Outcome outcome =
+      files.run(ReadSnapshotPiece{.to = {}, .file = "copy-17.db", .piece = {.snapshot_id = 17}});
+  const auto* failed = std::get_if<SnapshotReadFailed>(&outcome);
+  ASSERT_NE(failed, nullptr);
+  EXPECT_EQ(failed->snapshot_id, 17U);
+  EXPECT_TRUE(failed->error.contains("copy-17.db")) << failed->error;
+}
+
 }  // namespace
 }  // namespace parley::node::testing

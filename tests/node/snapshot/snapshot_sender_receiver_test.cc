@@ -123,6 +123,19 @@ TEST_F(SnapshotSenderTest, StopsPacingBeforeTheLogOutgrowsItsAllowanceForTheSnap
   EXPECT_EQ(run_loop(1, milliseconds(1), 1), 99U);
 }
 
+TEST_F(SnapshotSenderTest, ReplacesAnUnreadableSnapshotAfterADelay) {
+  create_snapshot(kGigabyte, point());
+  sender_.on_read_failed({.snapshot_id = 16, .error = "an older snapshot is gone"}, now_);
+  EXPECT_FALSE(ports_.has_deleted("copy-17.db"));
+  sender_.on_read_failed({.snapshot_id = 17, .error = "Input/output error"}, now_);
+  EXPECT_TRUE(ports_.has_deleted("copy-17.db"));
+  send_request({.snapshot_id = 17});
+  EXPECT_EQ(ports_.copy_id, 17U);
+  now_ += seconds(5);
+  send_request({.snapshot_id = 17});
+  EXPECT_EQ(ports_.copy_id, 18U);
+}
+
 // A receiver rejects a snapshot by requesting the offset that equals the snapshot's size.
 TEST_F(SnapshotSenderTest, CreatesNewSnapshotAfterReceiverRejectsFirst) {
   create_snapshot(kGigabyte, point());
