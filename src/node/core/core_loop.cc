@@ -508,7 +508,7 @@ void CoreLoop::on_log_status_changed() {
                     .wall_unix_ms = progress_.wall_unix_ms.load(std::memory_order_relaxed)});
     clock_.on_became_leader(now_);
     disk_quota_.on_became_leader();
-    membership_manager_.on_became_leader();
+    membership_manager_.on_became_leader(now_);
   }
   leader_history_.on_status(log_status_, ports_.wall_unix_ms(), now_);
   update_write_space_level();

@@ -445,10 +445,19 @@ void MembershipManager::tick(SteadyTime now) {
   log_configuration_change();
 }
 
-void MembershipManager::on_became_leader() {
+void MembershipManager::on_became_leader(SteadyTime now) {
   for (auto& [id, candidacy] : candidacies_) {
     if (id != log_.core().config().self.id) {
       candidacy.is_sound.reset();
+    }
+  }
+  // A peer may have sent its Hello while an uncommitted entry made it a member. If another leader has since
+  // replaced that entry, the peer stays connected as a non-member, and does not repeat its Hello. Query such
+  // a peer, so that it is added again.
+  for (const auto& [id, hello] : last_hellos_) {
+    if (hello.has_cluster_id() && !raft::is_member(log_.core().configuration(), hello.self) &&
+        !is_former_member(hello.self)) {
+      on_non_member(hello, now);
     }
   }
 }

@@ -64,7 +64,7 @@ class MembershipManager {
   void set_state_format(chat::StateFormat format) { state_format_ = format; }
   // Forgets whether the peers have free space and an intact state, because reports from an earlier term may
   // be out of date.
-  void on_became_leader();
+  void on_became_leader(SteadyTime now);
   // Records that `peer` rejected this node's Hello. If an operator is adding `peer`, and `peer` has not asked
   // to join, the operation then fails with AdminRefusal::wrong_node.
   void on_rejected_by(base::NodeId peer);

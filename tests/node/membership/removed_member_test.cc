@@ -72,6 +72,19 @@ TEST_F(RemovedMemberTest, HelloOfANewNodeWithTheRemovedIdIsRemembered) {
   EXPECT_TRUE(manager_->supports_current_protocol(base::NodeId(3)));
 }
 
+// Node 4 stands for a node whose addition was never committed.
+TEST_F(RemovedMemberTest, NewLeaderDialsANonMemberWithDataUnlessItWasRemoved) {
+  for (const std::uint32_t id : {2U, 3U, 4U}) {
+    Hello hello{
+        .self = raft::testing::member(id), .peer_address = "127.0.0.1:1", .peer_protocol = kPeerProtocol};
+    hello.cluster_id.bytes.fill(7);
+    manager_->on_hello(hello, true, HelloSource::direct, now_);
+  }
+  remove(3);
+  manager_->on_became_leader(now_);
+  EXPECT_THAT(manager_->non_members_to_dial(), ::testing::ElementsAre(::testing::Key(base::NodeId(4))));
+}
+
 // A configuration has a list of removed members. Unlike the entry that removes a node, this list survives the
 // compaction of the log. Release 0.1.1 cannot read the list, so the leader does not use the list until it has
 // proof that no member runs that release. In this test, the proof is a state format that 0.1.1 does not
