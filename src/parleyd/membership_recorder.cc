@@ -17,6 +17,7 @@ constexpr const char* kRejoinAdvice =
     "Check that the data disk is mounted. If the data is lost, this node rejoins and copies the data by "
     "itself, provided that the other voters form a majority. If the majority is gone for good, run "
     "--recover-alone on a node that still has its data. ";
+constexpr std::chrono::seconds kStoreRetryDelay{10};
 constexpr const char* kEnrolledAdvice = "No action is needed: the cluster adds this node as soon as it can. ";
 
 std::string describe_how_to_start_over(const std::string& record_path) {
@@ -157,7 +158,7 @@ bool MembershipRecorder::log_reason_for_waiting() const {
   return true;
 }
 
-void MembershipRecorder::update(const node::NodeStatus& status) {
+void MembershipRecorder::update(const node::NodeStatus& status, std::chrono::steady_clock::time_point now) {
   // Record nothing until this node knows the current members. A node that has just started or is still
   // joining does not know them yet. A wiped node reports old configurations while it replays the log.
   // `age_ms` shows when that replay is over: it stays unset until the node has passed its first read barrier,
@@ -176,11 +177,18 @@ void MembershipRecorder::update(const node::NodeStatus& status) {
     }
   }
   std::ranges::sort(current, {}, &base::RecordedNode::id);
-  if (current == record_) {
+  const bool has_changed = current != record_;
+  const bool is_retry_due = retry_at_ && now >= *retry_at_;
+  if (!has_changed && !is_retry_due) {
     return;
   }
   record_ = std::move(current);
-  if (!store() && would_bootstrap_alone(options_) && record_.size() > 1) {
+  if (store()) {
+    retry_at_.reset();
+    return;
+  }
+  retry_at_ = now + kStoreRetryDelay;
+  if (has_changed && would_bootstrap_alone(options_) && record_.size() > 1) {
     spdlog::warn(
         "cannot write {}, so this node would start a new chat if it lost its data; to prevent that, set "
         "--join to another member's peer address",

@@ -3,6 +3,8 @@
 // only on the main thread, because it writes and syncs files.
 #pragma once
 
+#include <chrono>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,8 +25,10 @@ class MembershipRecorder {
   // Logs why a node without data waits instead of bootstrapping. Returns false, and logs nothing, if the
   // guard does not make the node wait.
   [[nodiscard]] bool log_reason_for_waiting() const;
-  // Rewrites the record if the members or their addresses have changed.
-  void update(const node::NodeStatus& status);
+  // Rewrites the record if the members or their addresses have changed. If that fails, later calls retry
+  // the write every few seconds.
+  void update(const node::NodeStatus& status,
+              std::chrono::steady_clock::time_point now = std::chrono::steady_clock::now());
 
  private:
   void derive_guard();
@@ -35,6 +39,8 @@ class MembershipRecorder {
   std::string found_path_;  // The record's path, or empty if there was no record at startup.
   base::MembershipRecord record_;
   node::BootstrapGuard guard_;
+  // Set while `record_` has not been written.
+  std::optional<std::chrono::steady_clock::time_point> retry_at_;
 };
 
 }  // namespace parley::parleyd

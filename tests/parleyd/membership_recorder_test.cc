@@ -3,7 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <cstdint>
+#include <filesystem>
 
 #include "tests/support/test_folder.h"
 
@@ -44,6 +46,26 @@ TEST(MembershipRecorder, IgnoresFormerMemberListsWhileAWipedNodeReplaysTheLog) {
   caught_up.nodes.pop_back();
   after_wipe.update(caught_up);
   EXPECT_EQ(recorded_members(), 2U);
+}
+
+TEST(MembershipRecorder, RetriesAFailedWrite) {
+  const test::TestFolder folder;
+  Options options;
+  options.tls_folder = folder.path();
+  options.data_folder = folder.path() + "/data";
+  const std::string path = base::membership_record_path(folder.path());
+  node::NodeStatus status = status_with_members(3);
+  status.as_of.age_ms = 0;
+  MembershipRecorder recorder(options);
+  const std::chrono::steady_clock::time_point start;
+
+  std::filesystem::create_directory(path);  // A folder in the record's place makes the write fail.
+  recorder.update(status, start);
+  std::filesystem::remove(path);
+  recorder.update(status, start + std::chrono::seconds(1));
+  EXPECT_FALSE(std::filesystem::exists(path));
+  recorder.update(status, start + std::chrono::seconds(10));
+  EXPECT_TRUE(base::read_membership_record(path).has_value());
 }
 
 }  // namespace
