@@ -18,6 +18,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <random>
 #include <set>
 #include <thread>
@@ -172,6 +173,19 @@ TEST(PeerTransport, LearnsIdOfPeerDialledByAddressFromHello) {
 }
 
 // A node learns a peer's id from its Hello and then lists the peer by id. That must not interrupt the link.
+TEST(PeerTransport, SendsToTheNewPeerAfterAnAddressHasLedToAnotherNode) {
+  Peer a(member(1));
+  std::optional<Peer> other(std::in_place, member(2));
+  const std::uint16_t port = other->transport->port();
+  a.dial(0, {other->address()});
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
+  other.emplace(member(3), port);
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(3); }));
+  EXPECT_FALSE(a.send(2, 1));
+  EXPECT_TRUE(a.send(3, 2));
+  EXPECT_TRUE(wait_until([&] { return other->recorder.received_from(1) == 1; }));
+}
+
 TEST(PeerTransport, KeepsLinkWhenPeerDialledByAddressIsListedById) {
   Peer a(member(4));
   Peer b(member(2));
@@ -627,7 +641,11 @@ class PausedGrpcPeer : public grpc::CallbackGenericService {
     return new Reactor(*this);  // Deletes itself in OnDone().
   }
   [[nodiscard]] bool is_paused() const { return paused_ != nullptr; }
-  void resume() { paused_.exchange(nullptr)->read_next(); }
+  void resume() {
+    if (Reactor* const reactor = paused_.exchange(nullptr)) {
+      reactor->read_next();
+    }
+  }
   [[nodiscard]] std::uint64_t writes() const { return writes_; }
 
  private:
@@ -646,6 +664,12 @@ class PausedGrpcPeer : public grpc::CallbackGenericService {
       }
     }
     void OnWriteDone(bool /*ok*/) override { peer_.paused_ = this; }
+    // A paused reactor has no read in progress that would fail, so it must finish the call here.
+    void OnCancel() override {
+      if (Reactor* self = this; peer_.paused_.compare_exchange_strong(self, nullptr)) {
+        Finish(grpc::Status::CANCELLED);
+      }
+    }
     void OnDone() override { delete this; }
 
    private:
@@ -671,15 +695,17 @@ class PausedGrpcPeer : public grpc::CallbackGenericService {
   std::atomic<std::uint64_t> writes_ = 0;
 };
 
-// No further message is sent after the peer resumes. So the queue drains only if the wire reports that it has
-// space again.
+// No further message is sent after the peer resumes. So the queue drains only if OutboundGrpcWire calls
+// on_writable().
 TEST(PeerTransport, SendsBacklogOnceAGrpcPeerReadsAgain) {
   PausedGrpcPeer service;
   int port = 0;
   const auto server = start_grpc_peer(service, port);
   ASSERT_NE(server, nullptr);
   {
-    Peer a(member(1), 0, {.handshake_timeout = 1h});
+    gateway::PeerTransportOptions options{.handshake_timeout = 1h};
+    options.keepalive_timeout = 1h;
+    Peer a(member(1), 0, options);
     a.dial(2, {"127.0.0.1:" + std::to_string(port)});
     ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2) && service.is_paused(); }));
     std::uint64_t sent = 0;

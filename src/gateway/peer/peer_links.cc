@@ -91,6 +91,9 @@ bool PeerLinks::claim(const PeerLink& link, base::NodeId peer) {
     return false;
   }
   const std::unique_lock lock(mutex_);
+  // A link that dials an address may have reached another node before. That node's messages must no longer go
+  // to this link's queue.
+  std::erase_if(queues_, [&link](const auto& item) { return item.second == link.queue(); });
   queues_.insert_or_assign(peer, link.queue());
   return true;
 }
