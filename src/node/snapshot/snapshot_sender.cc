@@ -55,9 +55,9 @@ void SnapshotSender::drop_snapshot() {
 }
 
 void SnapshotSender::create_snapshot(const raft::Core& core, SteadyTime now) {
-  // After a failed copy of the state, do not start another until the retry delay has passed and the disk has
-  // the space that was missing. A copy that fails again would only use disk bandwidth and log another
-  // warning.
+  // After a failure to copy the state or to read the copy, do not start another copy until the retry delay
+  // has passed and the disk has the space that was missing. A copy that fails again would only use disk
+  // bandwidth and log another warning.
   if (now < retry_at_ || (needed_bytes_ > 0 && ports_.check_free_space(needed_bytes_))) {
     return;
   }
@@ -144,7 +144,10 @@ void SnapshotSender::on_read_failed(const SnapshotReadFailed& failed, SteadyTime
   if (ready == nullptr || ready->id != failed.snapshot_id) {
     return;  // That snapshot has been discarded already.
   }
-  spdlog::warn("cannot read the snapshot for another node, and will create a new one: {}", failed.error);
+  spdlog::warn(
+      "cannot read the snapshot that another node is downloading: {}; a new snapshot will be created. If "
+      "this happens again, check the disk",
+      failed.error);
   drop_snapshot();
   needed_bytes_ = 0;
   retry_at_ = now + kSnapshotCreateRetryDelay;

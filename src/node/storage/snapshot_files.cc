@@ -138,6 +138,11 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(ReadSnapshotPiece& job, const std:
   if (!data) {
     return SnapshotReadFailed{.snapshot_id = job.piece.snapshot_id, .error = data.error().describe()};
   }
+  if (data->size() <
+      std::min<std::uint64_t>(kSnapshotPieceBytes, job.piece.size_bytes - job.piece.offset_bytes)) {
+    return SnapshotReadFailed{.snapshot_id = job.piece.snapshot_id,
+                              .error = path_of(job.file) + " is truncated"};
+  }
   job.piece.checksum = base::crc32c(*data);
   job.piece.data = base::Payload(std::move(*data));
   return OutgoingPiece{job.to, std::move(job.piece)};

@@ -66,8 +66,7 @@ class SnapshotFiles {
     raft::Member to;
     SnapshotPiece piece;
   };
-  // A job yields a piece to send, an event for the core loop, or std::monostate. The last means that the job
-  // has no result.
+  // A job yields a piece to send, an event for the core loop, or std::monostate if it has no result.
   using Outcome = std::variant<std::monostate, OutgoingPiece, SnapshotReadFailed, SnapshotPieceWritten,
                                SnapshotFinalized, SnapshotReceiveFailed>;
   // Executes one job. `stop` cancels the verification of a snapshot, which can take long.

@@ -1,4 +1,4 @@
-// Tests how often SnapshotFiles syncs a snapshot that it is receiving.
+// Tests how often SnapshotFiles syncs an incoming snapshot, and how it reports an unreadable outgoing one.
 #include "node/storage/snapshot_files.h"
 
 #include <gtest/gtest.h>
@@ -38,6 +38,18 @@ TEST(SnapshotFilesTest, ReportsAnOutgoingSnapshotThatCannotBeOpened) {
   ASSERT_NE(failed, nullptr);
   EXPECT_EQ(failed->snapshot_id, 17U);
   EXPECT_TRUE(failed->error.contains("copy-17.db")) << failed->error;
+}
+
+TEST(SnapshotFilesTest, ReportsAnOutgoingSnapshotThatIsTruncated) {
+  sim::FaultyFileSystem disk(1);
+  ASSERT_TRUE(disk.make_folder("data").has_value());
+  ASSERT_TRUE(disk.create("data/copy-17.db").value()->write_at(0, "12345").has_value());
+  SnapshotFiles files(disk, "data", {});
+  const auto read_as = [&files](std::uint64_t size_bytes) {
+    return files.run(ReadSnapshotPiece{.to = {}, .file = "copy-17.db", .piece = {.size_bytes = size_bytes}});
+  };
+  EXPECT_TRUE(std::holds_alternative<SnapshotFiles::OutgoingPiece>(read_as(5)));
+  EXPECT_TRUE(std::holds_alternative<SnapshotReadFailed>(read_as(6)));
 }
 
 }  // namespace
