@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::chrono::seconds kInternalReadTimeout{10};
 
-// A stale read goes straight to the apply queue, where it would wait for as long as a stall lasts.
+// Fails a stale read while the apply thread hangs. The read would otherwise wait in the apply queue for as
+// long as the hang lasts.
 void fail_during_apply_stall(PendingRead& read) {
   fail(read, base::NodeProblem::state_unreadable,
        "This node cannot read its state, because its disk is not responding. Try another node.");

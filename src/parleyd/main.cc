@@ -135,7 +135,8 @@ class PeriodicTasks {
 
 // Waits until the node belongs to a cluster, and logs what the node is waiting for. Then logs "ready", and
 // keeps the membership record up to date until the node must stop. Returns the stop signal if one arrived.
-// Returns nullopt if the node must stop because it was removed or has to start over with an empty log.
+// Returns nullopt if the node must stop because it was removed or has to start over with an empty log. The
+// function may return before the node has a cluster, and then does not log "ready".
 std::optional<int> run_until_stopped(const node::ChatNode& node, const Options& options,
                                      MembershipRecorder& recorder, PeriodicTasks periodic_tasks) {
   constexpr std::chrono::milliseconds kClusterPollInterval(20);
@@ -159,7 +160,8 @@ std::optional<int> run_until_stopped(const node::ChatNode& node, const Options& 
         "different --data, or add --reset once to set the existing data aside",
         options.data_folder);
   }
-  // A node whose log was rolled back to empty has no cluster, and gets one only after it has restarted.
+  // Also check must_stop(), because a node whose log was rolled back to empty gets a cluster id only after it
+  // has wiped its data and restarted.
   while (!signal && !has_cluster() && !must_stop()) {
     signal = periodic_tasks.wait(kClusterPollInterval);
   }
@@ -258,8 +260,8 @@ void stop_tasks_or_exit(operations::Operations& tasks, int exit_code) {
 void stop_replica(node::Replica& replica) {
   const std::jthread timer = start_timer(kSlowStopWarningDelay, [] {
     spdlog::warn(
-        "still stopping, because an operation on the data folder has not finished; check the disk. Killing "
-        "the process loses no acknowledged message");
+        "still stopping, probably because a disk operation has not finished; check the disk. Killing the "
+        "process loses no acknowledged message");
   });
   replica.stop();
 }

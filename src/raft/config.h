@@ -36,8 +36,8 @@ struct FlowConfig {
   // While the in-memory entries exceed this size, the oldest stored and committed ones are evicted.
   std::size_t max_cached_bytes = 64 * 1024 * 1024;
   // Limits the entries that were delivered in Output::committed and not yet reported to Core::applied(). An
-  // entry that exceeds the limit is delivered alone. After Core::install(), the entries that were delivered
-  // before the snapshot no longer count.
+  // entry that exceeds the limit is delivered alone. Core::install() resets the count, even if entries that
+  // were delivered earlier are still unapplied.
   std::size_t max_unapplied_bytes = 16 * 1024 * 1024;
   // Further reads fail at once while this many are waiting for their read barrier.
   std::size_t max_pending_reads = 100'000;

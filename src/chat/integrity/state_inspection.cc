@@ -17,8 +17,7 @@ namespace {
 
 void throw_if_stopped(const std::stop_token& stop) {
   if (stop.stop_requested()) {
-    throw StateException{
-        {.what = "the check of the state was interrupted because the process is shutting down"}};
+    throw StateException{{.what = "the check of the state was interrupted"}};
   }
 }
 

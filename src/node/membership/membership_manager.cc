@@ -117,8 +117,8 @@ void MembershipManager::on_hello(const Hello& hello, bool is_announced, HelloSou
   const auto removed = removed_at_.find(hello.self.id);
   const bool is_in_quiet_period =
       removed != removed_at_.end() && now - removed->second < kRemovedIdQuietPeriod;
-  // A node that has data sends its Hello only once per connection, so that Hello must not be ignored. It can
-  // come from a new member that took over the id before this node learned of the removal.
+  // The quiet period does not apply to a node that has data, because that node sends its Hello only once per
+  // connection. If this node learned of the removal late, the sender may be a new member that reuses the id.
   const bool is_from_node_with_data = source == HelloSource::direct && hello.has_cluster_id();
   if (is_barred(hello, source) || (is_in_quiet_period && !is_from_node_with_data)) {
     return;

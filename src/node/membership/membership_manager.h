@@ -63,7 +63,7 @@ class MembershipManager {
   // later format proves that no member runs 0.1.1.
   void set_state_format(chat::StateFormat format) { state_format_ = format; }
   // Forgets whether the peers have free space and an intact state, because reports from an earlier term may
-  // be out of date.
+  // be out of date. Also starts to query the known peers that have data but are not members.
   void on_became_leader(SteadyTime now);
   // Records that `peer` rejected this node's Hello. If an operator is adding `peer`, and `peer` has not asked
   // to join, the operation then fails with AdminRefusal::wrong_node.

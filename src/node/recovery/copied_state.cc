@@ -30,11 +30,12 @@ backup::Status CopiedState::open(wal::FileSystem& files, std::uint64_t size_byte
     return std::unexpected(file.error().describe());
   }
   file_ = *std::move(file);
-  return visit_blobs([this](const base::ReferencedBlob& blob) {
+  const backup::Status counted = visit_blobs([&](const base::ReferencedBlob& blob) {
     ++contents_.blobs;
     contents_.blob_bytes += blob.size_bytes;
-    return true;
+    return !stop.stop_requested();
   });
+  return stop.stop_requested() ? std::unexpected("the check of the state was interrupted") : counted;
 }
 
 std::expected<std::string, std::string> CopiedState::read_state(std::uint64_t offset_bytes,

@@ -147,7 +147,7 @@ bool WriteForwarder::try_dispatch_front(SteadyTime now) {
     fail(write, base::NodeProblem::no_leader,
          apply_problem_.empty()
              ? "No leader: a majority of the nodes cannot be reached."
-             : "No leader, and this node cannot apply committed entries: " + apply_problem_);
+             : "No leader is available. This node also cannot apply committed entries: " + apply_problem_);
     return true;
   }
   if (write.deadline <= now) {

@@ -66,7 +66,8 @@ class WriteForwarder {
   // those too. `reason` is the error message for the clients.
   void set_space_level(SpaceLevel level, std::string reason);
   // Sets why this node cannot apply entries, or an empty string if it can. While there is no leader, the
-  // error for a write names this problem, because on a single server it is the only cause.
+  // error for a write names this problem. A single server has no majority to lose, so the problem explains
+  // why that server has no leader.
   void set_apply_problem(std::string problem) { apply_problem_ = std::move(problem); }
   // Passes the log's new status, such as a change of leader, to this class. Call this whenever
   // LogOutput::status_changed is set.

@@ -18,8 +18,8 @@ constexpr std::chrono::milliseconds kRotationIdlePoll{1'000};
 constexpr std::chrono::milliseconds kRotationActivePoll{100};
 constexpr std::chrono::milliseconds kRotationRetry{500};
 // A node that is removed during a rotation may already have the new CA's key, so the leader then begins a
-// second rotation at the end of the first. If that fails, the leader retries only after this longer delay,
-// because each try can make members store another key.
+// second rotation at the end of the first. If the second rotation cannot be started, the leader retries only
+// after this longer delay, because each try can make members store another key.
 constexpr std::chrono::milliseconds kSecondRotationRetry{5'000};
 
 std::set<base::NodeId> rotation_members(const node::NodeStatus& status) {

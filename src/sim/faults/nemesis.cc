@@ -86,7 +86,8 @@ Nemesis::Nemesis(SimulatedCluster& cluster, SimulatedOperator& cluster_operator,
       enabled_faults_.push_back(fault);
     }
   }
-  // This fault is not in all_faults(), because one more coin toss above would change the frozen seeds' runs.
+  // This fault is not in all_faults(), because one more coin toss above would change the runs of the
+  // frozen seeds (see kLastFrozenSeed).
   if (options.hangs_apply_threads) {
     enabled_faults_.push_back({"apply_thread_hung", 1, &Nemesis::hang_apply_thread});
   }

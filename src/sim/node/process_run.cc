@@ -399,8 +399,8 @@ bool SimulatedNode::ProcessRun::apply(node::ApplyBatch& batch) {
   if (context_.planted_bug == PlantedBug::skip_entry && owner_.rng_.chance(1) && !batch.items.empty()) {
     batch.items.pop_back();
   }
-  // When the Raft core installs a snapshot, it stops counting the entries that it delivered before. If the
-  // apply thread hangs, the queue can hold those entries in addition to FlowConfig::max_unapplied_bytes.
+  // Core::install() resets its count of unapplied bytes, so reset this count too. If the apply thread hangs,
+  // its queue can hold the entries from before the snapshot in addition to FlowConfig::max_unapplied_bytes.
   if (batch.change && !batch.change->position.is_none()) {
     to_apply_bytes_ = 0;
   }

@@ -36,8 +36,8 @@ constexpr raft::MembershipPolicyLimits kQuickPolicy{
     .lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 60, .patience_ticks = 75, .forgiven_ticks = 500};
 constexpr raft::MembershipPolicyLimits kPatientPolicy{.lives_ticks = 25, .settled_ticks = 10};
 constexpr std::uint64_t kLongSettledTicks = 75;
-// Shorter than most of the hangs that the nemesis injects, but longer than the second for which an idle apply
-// thread sleeps.
+// Shorter than most of the hangs that the nemesis injects, but longer than the 1-second sleep of an idle
+// apply thread.
 constexpr std::chrono::milliseconds kShortApplyStallTimeout{1'500};
 
 SQLite::Database open_state(const SimulatedNode& node) {

@@ -660,7 +660,10 @@ TEST(Failover, SingleServerWithHangingStateFileNamesTheCause) {
   const TestUser anna = start_with_user(cluster);
   WriteLoad load(replicas(cluster), anna, 1);
   disks.at(1)->set_hanging(true);
-  EXPECT_TRUE(wait_until([&] { return !cluster.node(1).status().is_leader; }));
+  EXPECT_TRUE(wait_until([&] {
+    const NodeStatus status = cluster.node(1).status();
+    return status.is_apply_stalled && !status.is_leader;
+  }));
   const auto refused = cluster.write(1, cluster.message(anna, anna, "during the hang"));
   disks.at(1)->set_hanging(false);
   load.stop();

@@ -209,10 +209,6 @@ TEST_F(CoreLoopTest, RetriesBootstrapOfferUntilLinkAcceptsIt) {
   EXPECT_EQ(ports_.offered, once);
 }
 
-// Node 4 has an empty log, and has reached only the node under test. The node under test must forward node
-// 4's join request to the leader. A node forwards a join request only if the leader's Hello shows that the
-// leader supports such requests. Nodes 2 and 3, which lead in turn, sent their only Hellos before the
-// bootstrap, so the node under test must remember those early Hellos.
 // A peer that was downloading a snapshot from this node keeps asking for it after this node has been wiped.
 TEST_F(CoreLoopTest, SnapshotRequestBeforeBootstrapDoesNotBlockLaterSnapshots) {
   const auto request_snapshot = [this] {
@@ -230,6 +226,10 @@ TEST_F(CoreLoopTest, SnapshotRequestBeforeBootstrapDoesNotBlockLaterSnapshots) {
   EXPECT_EQ(ports_.state_copies, 1);
 }
 
+// Node 4 has an empty log, and has reached only the node under test. The node under test must forward node
+// 4's join request to the leader. A node forwards a join request only if the leader's Hello shows that the
+// leader supports such requests. Nodes 2 and 3, which lead in turn, sent their only Hellos before the
+// bootstrap, so the node under test must remember those early Hellos.
 TEST_F(CoreLoopTest, ForwardsJoinRequestToEachNewLeader) {
   bootstrap_cluster();
   ports_.has_links = true;
