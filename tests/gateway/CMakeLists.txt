@@ -21,7 +21,7 @@ parley_test(gateway_grpc_test
   SOURCES admin_socket_test.cc grpc_test.cc readiness_test.cc
   DEPENDS parley_client parley_gateway parley_proto_grpc parley_test_service)
 parley_test(gateway_peer_test
-  SOURCES core_on_event_loop_test.cc peer_ca_rotation_test.cc peer_transport_test.cc
+  SOURCES core_on_event_loop_test.cc legacy_grpc_peer_test.cc peer_ca_rotation_test.cc peer_transport_test.cc
   DEPENDS parley_gateway gRPC::grpc++)
 parley_test(gateway_frame_buffer_test SOURCES shared_frame_buffer_test.cc DEPENDS parley_gateway PkgConfig::nghttp2)
 # UBSan opens a pipe to check an object's dynamic type, and reports a false error if no file descriptor is
