@@ -8,7 +8,8 @@
 
 namespace parley::base {
 
-// O_TMPFILE would avoid the short-lived name, but some file systems, such as NFS, do not support that flag.
+// The file has a name until unlink(). mkostemp() fills in the "XXXXXX" to make that name unique. O_TMPFILE
+// needs no name at all, but some file systems, such as NFS, do not support that flag.
 std::expected<FileDescriptor, std::error_code> create_unnamed_file(const std::string& folder) {
   std::string path = folder + "/parley-XXXXXX";
   FileDescriptor file(::mkostemp(path.data(), O_CLOEXEC));
