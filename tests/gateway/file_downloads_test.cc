@@ -116,7 +116,7 @@ TEST_F(Downloads, ContinuesWithReadFileCallsIfTheBlobStoreIsBusy) {
   EXPECT_TRUE(connect().round_trip("GET", path_).body == content_);
 }
 
-// Provides complete uploaded files of any name, type and size.
+// A fixture whose upload() creates a completely uploaded file of any name, type and size.
 class FileServing : public GatewayFixture {
  protected:
   static constexpr std::size_t kMib = 1024UL * 1024;

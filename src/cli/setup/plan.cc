@@ -31,6 +31,10 @@ bool is_hidden_from_service(const std::string& path) {
 // Computes the settings. A flag takes precedence over the settings file, and the file over the defaults. The
 // defaults do not apply to a machine that is set up already and keeps its data. Otherwise, running setup
 // again would re-enable features that the operator has turned off.
+//
+// A joining machine also receives the cluster's shared settings from the inviting node. They fill in what the
+// machine's own file does not set. They override that file for `advertise-http`, and for every shared setting
+// if the machine starts over.
 class SettingsPlanner {
  public:
   SettingsPlanner(const Request& request, const Machine& machine, Plan& plan)

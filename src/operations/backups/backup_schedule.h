@@ -1,5 +1,5 @@
-// The rules of the backup schedule, as pure functions of the BackupRecord: when a backup is due, which node
-// makes it, and how its result changes the record.
+// The rules of the backup schedule: when a backup is due, which node makes it, and how its result changes the
+// BackupRecord. These functions do no I/O and read no clock.
 #pragma once
 
 #include <cstdint>

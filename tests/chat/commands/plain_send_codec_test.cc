@@ -1,4 +1,5 @@
-// Tests that the codec for plain sends agrees with the code that protobuf generates.
+// Tests that the hand-written codec for a plain send (a SendMessage without files and mentions) agrees with
+// the code that protobuf generates.
 #include "chat/commands/plain_send_codec.h"
 
 #include <gtest/gtest.h>

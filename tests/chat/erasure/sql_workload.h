@@ -22,9 +22,9 @@ inline void exercise_erasure(ChatHarness& harness, const User& admin, const User
                               .reply_to = quoted,
                               .thread = place});
   }
-  // Create another room, so that erasing the account takes several Sweeps: a Sweep that has erased messages
-  // in one room does not continue with the next room. The Sweep stores a cursor that records its progress, so
-  // the workload also covers the SQL statement that stores the cursor.
+  // Create a second room, so that the workload covers the SQL statement that stores the erasure's cursor.
+  // Erasing an account scans all rooms in id order. A Sweep that has erased messages in one room stops there,
+  // and stores a cursor if another room follows.
   harness.apply_as<CreateRoom>(admin, NormalizedName{"later", "later"});
   harness.apply_as<SetRetention>(admin, Origin{}, room, 1U);
   harness.apply_as<EraseAccount>(admin, Origin{}, AccountRef{leaver.name}, true);
