@@ -257,7 +257,8 @@ DiskResult<void> Log::State::write_batch(BatchKind kind) {
       entry.end_bytes += shift;
     }
   }
-  if (!batch_fits(kind) || (needs_new_segment && !is_segment_empty)) {
+  if (!batch_fits(kind) || (needs_new_segment && !is_segment_empty) ||
+      allocator.is_replacement_unfinished(current.header.number)) {
     if (auto next = is_segment_empty ? switch_to_segment(current.header.number) : move_to_next_segment();
         !next) {
       return next;

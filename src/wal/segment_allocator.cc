@@ -132,7 +132,12 @@ DiskResult<Segment> SegmentAllocator::take(std::uint64_t number, std::uint64_t s
   // The rename replaces the smaller segment. If rename_into_place() fails, it is unknown which of the two
   // files is on the disk. So the smaller segment is not put back into unused_, and the next call creates the
   // segment again.
-  return rename_into_place(std::move(*larger));
+  replacing_ = number;
+  auto replacement = rename_into_place(std::move(*larger));
+  if (replacement) {
+    replacing_.reset();
+  }
+  return replacement;
 }
 
 void SegmentAllocator::set_version(std::uint32_t version) {

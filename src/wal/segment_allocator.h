@@ -67,6 +67,9 @@ class SegmentAllocator {
   // Hands over the unused segment `number`, which must already exist. If it is smaller than `size_bytes`, it
   // is first replaced by a larger one.
   [[nodiscard]] DiskResult<Segment> take(std::uint64_t number, std::uint64_t size_bytes);
+  // Returns true if the last take() has failed while it replaced the file of segment `number`. The old file
+  // may no longer be in the folder, so nothing may be written to the segment until a take() succeeds.
+  [[nodiscard]] bool is_replacement_unfinished(std::uint64_t number) const { return replacing_ == number; }
   // Sets the format version of the segments that are created from now on.
   void set_version(std::uint32_t version);
 
@@ -82,6 +85,7 @@ class SegmentAllocator {
 
   FileSystem& files_;
   const Settings settings_;
+  std::optional<std::uint64_t> replacing_;  // Not used by the background thread.
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::map<std::uint64_t, Segment> unused_;

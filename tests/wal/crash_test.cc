@@ -427,6 +427,39 @@ TEST(LogCrash, F_no_space_at_any_operation_is_retried) {
   }
 }
 
+// If the first write to a segment fails, that segment is current but empty. A batch that is too large for it
+// then makes the log replace its file. If that replacement fails halfway too, a smaller batch must not be
+// written to the old file.
+TEST(LogCrash, F_no_space_while_an_empty_segment_is_enlarged) {
+  constexpr std::uint64_t kOperations = 30;  // More than one of these appends performs.
+  for (std::uint64_t seed = 0; seed < 4 * kOperations * kOperations; ++seed) {
+    FaultyFileSystem disk(seed);
+    make_data_folder(disk);
+    AllowedContents allowed;
+    {
+      auto [log, recovered] = must_open(disk, options(seed));
+      const auto append_fails = [&](std::size_t entry_bytes, std::uint64_t fault_at) {
+        disk.inject(DiskFault::out_of_space, fault_at);
+        const bool has_failed =
+            !log.append(batch({configuration_entry(1, 1, 3), entry(2, 1, std::string(entry_bytes, 'x'))}));
+        disk.clear_faults();
+        return has_failed;
+      };
+      // Neither batch fits in the first segment.
+      if (!append_fails(5'000, seed % kOperations) ||
+          !append_fails(20'000, seed / kOperations % kOperations)) {
+        continue;
+      }
+      ASSERT_TRUE(log.append(vote(2, 1))) << "seed " << seed;
+      allowed.acknowledged.apply(vote(2, 1));
+      allowed.with_pending_step = allowed.acknowledged;
+    }
+    disk.crash();
+    expect_recovers(disk, allowed, seed, "seed " + std::to_string(seed));
+    ASSERT_FALSE(HasFailure());
+  }
+}
+
 TEST(LogCrash, F_no_space_then_a_restart_then_space_again) {
   std::set<std::uint64_t> last_indexes;
   for (std::uint64_t capacity = 16'000; capacity < 60'000; capacity += 700) {
