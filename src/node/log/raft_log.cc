@@ -182,6 +182,7 @@ LogOutput RaftLog::take_output(SteadyTime now) {
   submit_fetches();
   snapshot_wanted_ = std::move(output.snapshot);
   // 3. Return the entries that may be applied: those that are committed *and* stored on this node.
+  has_delivered_entries_ = has_delivered_entries_ || !output.committed.empty();
   LogOutput result{
       .committed = std::move(output.committed), .barriers = {}, .status_changed = output.leadership_changed};
   result.barriers.reserve(output.reads.size());

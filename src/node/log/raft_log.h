@@ -101,6 +101,9 @@ class RaftLog final : public OrderedLog {
     return snapshot_wanted_;
   }
 
+  // Returns true once take_output() has returned a committed entry in this process run.
+  [[nodiscard]] bool has_delivered_entries() const { return has_delivered_entries_; }
+
   [[nodiscard]] const raft::Core& core() const { return core_; }
   // Returns a human-readable reason why this node is not eligible to lead, or an empty string if it is
   // eligible.
@@ -122,6 +125,7 @@ class RaftLog final : public OrderedLog {
   std::uint64_t install_batch_ = 0;
   std::uint64_t ticks_since_leader_contact_ = 0;
   std::optional<raft::SnapshotWanted> snapshot_wanted_;
+  bool has_delivered_entries_ = false;
   bool has_new_pre_vote_request_ = false;  // A pre-vote request arrived since the last take_output().
   raft::LeaderEligibility eligibility_;
   raft::RankedCampaign ranked_campaign_;  // Schedules the early election after the leader is lost.

@@ -1,5 +1,6 @@
 #include "node/snapshot/snapshot_installer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/snapshot/log_compactor.h"
@@ -30,13 +31,14 @@ void SnapshotInstaller::tick(bool is_bootstrapped, bool may_compact, bool can_le
   // been compacted, because replaying the log can rebuild a missing state but cannot replace an existing one.
   //
   // Only a compaction point can record the name of the new state file. A log that has never been compacted
-  // has no compaction point, so installing the snapshot must compact that log up to entry 1. An entry may be
-  // compacted only after it has been applied. So if the log has never been compacted, the request waits until
-  // entry 1 has been applied.
+  // has no compaction point, so installing the snapshot must compact that log up to entry 1. The Raft core
+  // can compact only entries that it has delivered for applying, in this process run or an earlier one. So if
+  // the log has never been compacted, the request waits until entry 1 has been delivered.
   const bool is_uncompacted = log_.core().compaction().index.is_none();
+  const bool is_first_entry_delivered =
+      progress_.applied.load(std::memory_order_acquire) > 0 || log_.has_delivered_entries();
   const bool may_request =
-      can_leader_send &&
-      (!is_uncompacted || (is_bootstrapped && progress_.applied.load(std::memory_order_acquire) > 0));
+      can_leader_send && (!is_uncompacted || (is_bootstrapped && is_first_entry_delivered));
   if (apply_health_.needs_snapshot && !is_installing() && may_request && leader &&
       *leader != log_.core().config().self) {
     receiver_.request_snapshot(*leader, is_uncompacted ? kFirstEntry : log_.core().compaction().index, now);
@@ -115,7 +117,8 @@ void SnapshotInstaller::try_install_replacement() {
     clean_up(DeleteStateFile{replacement_->state_file});
   } else if (ports_.compact(log_start)) {
     if (is_uncompacted) {
-      log_.on_applied(raft::Index(progress_.applied.load(std::memory_order_acquire)));
+      // The replacement contains entry 1, even if the unusable state could not apply that entry.
+      log_.on_applied(std::max(kFirstEntry, raft::Index(progress_.applied.load(std::memory_order_acquire))));
       log_.on_compacted(log_start);
     }
     begin_switch(replacement_->state_file, {});

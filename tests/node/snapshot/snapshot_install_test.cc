@@ -1,8 +1,10 @@
 // Tests snapshots on running nodes with compacted logs. A node that was offline for too long, or has lost its
 // state, must receive a snapshot from another node.
+#include <fcntl.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -184,6 +186,33 @@ TEST_F(Snapshots, StateWithFlippedBitsIsReplacedBySnapshot) {
   EXPECT_TRUE(wait_until([&] { return has_installed_snapshot(damaged); }));
   expect_messages_at(damaged);
   EXPECT_TRUE(wait_until([&] { return cluster_.node(damaged).status().trouble.empty(); }));
+}
+
+// A node rebuilds a state that it finds damaged at startup. Here the file cannot be opened at startup, so the
+// node finds the damage later, when it has not applied any entry yet.
+TEST_F(Snapshots, StateThatProvesDamagedAfterStartupIsReplacedAlthoughLogIsUncompacted) {
+  const std::uint32_t damaged = cluster_.other_than(cluster_.wait_for_leader());
+  send(1);
+  cluster_.wait_until_caught_up();
+  cluster_.stop(damaged);
+  const std::string path = cluster_.folder(damaged) + "/state.db";
+  for (const char* const suffix : {"", "-wal", "-shm"}) {
+    fs::remove(path + suffix);
+  }
+  fs::create_directory(path);  // SQLite cannot open a folder, but does not report it as damaged.
+  cluster_.start(damaged);
+  ASSERT_TRUE(wait_until([&] { return !cluster_.node(damaged).status().trouble.empty(); }));
+
+  // Exchange the folder for the file in one step. If the path were missing for a moment, the node could
+  // create a new state there.
+  const std::string garbage = cluster_.folder(damaged) + "/garbage";
+  std::ofstream(garbage) << std::string(8'192, 'x');
+  ASSERT_EQ(::renameat2(AT_FDCWD, garbage.c_str(), AT_FDCWD, path.c_str(), RENAME_EXCHANGE), 0);
+
+  ASSERT_TRUE(wait_until([&] { return cluster_.node(damaged).status().trouble.empty(); }))
+      << cluster_.node(damaged).status().trouble;
+  EXPECT_TRUE(has_installed_snapshot(damaged));
+  expect_messages_at(damaged);
 }
 
 // After a snapshot install, the state is in state-2.db instead of state.db, and that file name is recorded
