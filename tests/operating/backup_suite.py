@@ -131,6 +131,28 @@ class Backup(ProgramTest):
         self.parley("--servers", f"127.0.0.1:{cluster.client[1]}", "login", "ann")
         self.assertIn("kept for ever", self.parley("inbox"))
 
+    def test_restore_keeps_a_state_beside_the_staging_folder_of_an_earlier_restore(self) -> None:
+        backup = ROOT / "tests/released/format-1.backup"
+        data = self.folder / "n1"
+        self.restore(backup, "n1")
+        # The process died just before it would have removed the staging folder. Later, the log was lost.
+        (data / "restoring/data").mkdir(parents=True)
+        (data / "log").rename(self.folder / "lost-log")
+        state = (data / "state-2.db").read_bytes()
+        self.assertIn("already contains node data", self.restore(backup, "n1", code=1))
+        self.assertEqual((data / "state-2.db").read_bytes(), state)
+        self.command(BUILD / "parleyd", "--data", "n1", "--set-aside")
+        self.restore(backup, "n1")
+
+    def test_restore_removes_the_marker_files_of_the_node_that_used_the_folder_before(self) -> None:
+        cluster = self.cluster(1)
+        (self.folder / "n1").mkdir(exist_ok=True)
+        for marker in ("begin-anew", "joins", "removed"):
+            (self.folder / "n1" / marker).touch()
+        self.restore(ROOT / "tests/released/format-1.backup", "n1")
+        cluster.start()
+        self.assertIn("token", cluster.call("AccountService/LogIn", name="ann", password=PASSWORD))
+
     def test_format_2_backup_keeps_its_file_after_restore_and_after_recover_alone(self) -> None:
         cluster = self.cluster(1)
         for flags in (("--restore", ROOT / "tests/released/format-2.backup"), ("--recover-alone",)):

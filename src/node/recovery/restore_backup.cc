@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <utility>
+#include <vector>
 
 #include "blobs/store.h"
 #include "chat/integrity/state_inspection.h"
@@ -77,6 +78,19 @@ wal::DiskResult<void> move_restored_files(wal::FileSystem& files, const std::str
   return done;
 }
 
+// Removes the marker files of the node that used `folder` before. If they stayed, the restored node would
+// refuse to start, or would even wipe the restored data. `names` lists the files in the folder.
+wal::DiskResult<void> remove_old_markers(wal::FileSystem& files, const std::string& folder,
+                                         const std::vector<std::string>& names) {
+  wal::DiskResult<void> done;
+  for (const char* marker : {kWipeMarkerFile, kJoinMarkerFile, kRemovedMarkerFile}) {
+    if (done && std::ranges::contains(names, marker)) {
+      done = files.remove(folder + "/" + marker);
+    }
+  }
+  return done;
+}
+
 }  // namespace
 
 RestoreResult restore_backup(wal::FileSystem& files, const BackupReader& reader,
@@ -90,8 +104,9 @@ RestoreResult restore_backup(wal::FileSystem& files, const BackupReader& reader,
   }
   const std::vector<std::string>& names = *listed;
   const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
-  if (!is_log_missing(files, data_folder) ||
-      (!has(kRestoringFolder) && std::ranges::any_of(names, is_state_or_companion_file))) {
+  // A state file is never deleted here, even if a staging folder suggests that an interrupted restore has
+  // left it behind. The staging folder may be old, and the state may be the only copy of the chat.
+  if (!is_log_missing(files, data_folder) || std::ranges::any_of(names, is_state_or_companion_file)) {
     return std::unexpected(data_folder +
                            " already contains node data and was not changed; use an empty --data, or run "
                            "parleyd with --set-aside first");
@@ -112,11 +127,6 @@ RestoreResult restore_backup(wal::FileSystem& files, const BackupReader& reader,
   // Delete the files that an interrupted restore has left behind.
   std::error_code ignored;
   std::filesystem::remove_all(staging_folder + "/data", ignored);
-  for (const std::string& name : names) {
-    if (is_state_or_companion_file(name)) {
-      std::filesystem::remove(data_folder + "/" + name, ignored);
-    }
-  }
   // Blobs are written directly to their final folder instead of the staging folder, because the final folder
   // may be on a separate disk, and a file cannot be renamed from one disk to another. If the restore fails,
   // any blobs that remain are harmless, because no state refers to them.
@@ -125,10 +135,12 @@ RestoreResult restore_backup(wal::FileSystem& files, const BackupReader& reader,
   if (!contents && !has(blobs::kFolder)) {
     std::filesystem::remove_all(data_folder + "/" + blobs::kFolder, ignored);
   }
-  if (const auto moved = contents ? move_restored_files(files, staging_folder + "/data", data_folder)
-                                  : wal::DiskResult<void>();
-      !moved) {
-    return std::unexpected(moved.error().describe());
+  if (contents) {
+    auto done = remove_old_markers(files, data_folder, names);
+    done = done ? move_restored_files(files, staging_folder + "/data", data_folder) : done;
+    if (!done) {
+      return std::unexpected(done.error().describe());
+    }
   }
   std::filesystem::remove_all(staging_folder, ignored);
   return contents;
