@@ -158,7 +158,10 @@ bool Store::detect_emptied_folder() {
 
 wal::DiskResult<void> Store::unclaim(const base::ClusterId& cluster_id) {
   const auto removed = files_.remove(folder_ + "/" + kMarkerPrefix + base::to_string(cluster_id));
-  return !removed && removed.error().errno_value == ENOENT ? wal::DiskResult<void>() : removed;
+  if (!removed) {
+    return removed.error().errno_value == ENOENT ? wal::DiskResult<void>() : removed;
+  }
+  return files_.sync_folder(folder_);
 }
 
 void Store::warn_if_failed(const wal::DiskResult<void>& done) {

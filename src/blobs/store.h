@@ -66,8 +66,8 @@ class Store {
   // emptied, or its disk was swapped, while this process ran. Later calls return false until claim() has
   // found or created the marker file again.
   [[nodiscard]] bool detect_emptied_folder();
-  // Removes the cluster's marker file. Call this method before the data folder gets a new cluster id (rule
-  // 15). Otherwise, claim() would take the old marker file for that of another cluster.
+  // Durably removes the cluster's marker file. Call this method before the data folder gets a new cluster id
+  // (rule 15). Otherwise, claim() would take the old marker file for that of another cluster.
   [[nodiscard]] wal::DiskResult<void> unclaim(const base::ClusterId& cluster_id);
 
   void warn_if_failed(const wal::DiskResult<void>& done);

@@ -241,5 +241,20 @@ TEST(WriteQueue, BlobInProgressIsNeitherListedNorCollected) {
   EXPECT_THAT(writer.store.list(bucket_of(blob.hash)), ::testing::ElementsAre(blob.hash));
 }
 
+// A power failure undoes an unsynced removal only for some seeds.
+TEST(BlobStore, RemovedClusterMarkerStaysRemovedAfterAPowerFailure) {
+  constexpr base::ClusterId kOldCluster{.bytes = {1}};
+  constexpr base::ClusterId kNewCluster{.bytes = {2}};
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    DataDisk data(seed);
+    Store store(data.disk, "data");
+    ASSERT_TRUE(store.put(make_blob("a")));
+    ASSERT_TRUE(store.claim(kOldCluster));
+    ASSERT_TRUE(store.unclaim(kOldCluster));
+    data.disk.crash();
+    EXPECT_TRUE(Store(data.disk, "data").claim(kNewCluster)) << "seed " << seed;
+  }
+}
+
 }  // namespace
 }  // namespace parley::blobs::testing
