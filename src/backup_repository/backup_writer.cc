@@ -58,7 +58,8 @@ class BackupWriter {
     auto done = write_state();
     done = done ? write_blobs() : done;
     done = done ? write_index() : done;
-    done = done ? update_full_check_request() : done;
+    done = done ? repository_.confirm_descriptor() : done;
+    done = done ? finish_full_check() : done;
     done = done ? publish(name) : done;
     if (!done) {
       return std::unexpected(done.error());
@@ -225,15 +226,22 @@ class BackupWriter {
     return write_unless_intact(id, contents, Compression::none);
   }
 
-  // If this backup did no full check but found damage, requests a full check, because one damaged object
-  // suggests that there are more. After a full check, clears the request only if no damaged object remains.
-  // If the request were cleared while damage remains, the next backup would do no full check. That backup
-  // would compare only the size of most objects, and would trust a damaged object that has the right size.
-  Result<void> update_full_check_request() const {
-    if (!is_full_check_) {
-      return repaired_objects_ + unrepaired_objects_ > 0 ? repository_.request_full_check() : Result<void>();
+  // Requests a full check, because one damaged object suggests that there are more. The request must be made
+  // before the object is repaired. Otherwise a backup that fails after the repair would leave no trace of the
+  // damage.
+  Result<void> on_damage_found() {
+    if (is_full_check_ || has_requested_full_check_.exchange(true)) {
+      return {};
     }
-    return unrepaired_objects_ == 0 ? repository_.clear_full_check_request(options_.origin) : Result<void>();
+    return repository_.request_full_check();
+  }
+
+  // After a full check, clears the request for it, but only if no damaged object remains. If the request were
+  // cleared while damage remains, the next backup would do no full check. That backup would compare only the
+  // size of most objects, and would trust a damaged object that has the right size.
+  Result<void> finish_full_check() const {
+    return is_full_check_ && unrepaired_objects_ == 0 ? repository_.clear_full_check_request(options_.origin)
+                                                      : Result<void>();
   }
 
   // Writes the manifest, and then checks that this backup's repository lock still exists. Garbage collection
@@ -264,7 +272,10 @@ class BackupWriter {
     if (!stored.error().is_data_loss()) {
       return std::unexpected(stored.error());
     }
-    return stored.error().kind == ErrorKind::damaged ? ObjectState::damaged : ObjectState::missing;
+    if (stored.error().kind != ErrorKind::damaged) {
+      return ObjectState::missing;
+    }
+    return on_damage_found().transform([] { return ObjectState::damaged; });
   }
 
   Result<void> write_unless_intact(const ObjectId& id, std::string_view contents, Compression compression) {
@@ -300,6 +311,7 @@ class BackupWriter {
   bool is_allowance_used_up_ = false;
   Manifest manifest_;
   std::vector<ObjectId> open_index_;  // The entries of the index that is written next.
+  std::atomic<bool> has_requested_full_check_{false};
   std::atomic<std::uint64_t> added_bytes_{0};
   std::atomic<std::uint64_t> repaired_objects_{0};
   std::atomic<std::uint64_t> unrepaired_objects_{0};  // Damaged objects whose blob the source cannot supply.

@@ -262,6 +262,21 @@ Result<std::vector<ObjectId>> Repository::read_index(const ObjectId& id) const {
   return *std::move(ids);
 }
 
+Result<void> Repository::confirm_descriptor() const {
+  const auto stored = read_descriptor_from(*store_, kDescriptorName, kMaxObjectBytes, stop_);
+  if (!stored) {
+    // A lost descriptor does no harm, because every manifest begins with a copy of it.
+    return stored.error().is_data_loss() ? Result<void>() : std::unexpected(stored.error());
+  }
+  if (encode_descriptor(*stored) != encode_descriptor(codec_.descriptor())) {
+    return fail(
+        fmt::format("{}/{} was replaced during the backup, probably because another chat began to use "
+                    "this location at the same time; the next backup uses the new repository",
+                    store_->location(), kDescriptorName));
+  }
+  return {};
+}
+
 Result<void> Repository::write_manifest(const std::string& backup_name, const Manifest& manifest) const {
   const std::string name = manifest_object_name(backup_name);
   const std::string stored = encode_descriptor(codec_.descriptor()) +

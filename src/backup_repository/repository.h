@@ -71,6 +71,11 @@ class Repository {
   [[nodiscard]] Result<std::string> read_object(const ObjectId& id) const;
   [[nodiscard]] Result<std::vector<ObjectId>> read_index(const ObjectId& id) const;
 
+  // Fails if the store now holds the descriptor of a different repository. That happens when two chats create
+  // a repository in the same location at the same time. Backups with the overwritten descriptor would be
+  // unreadable.
+  [[nodiscard]] Result<void> confirm_descriptor() const;
+
   // After writing, each of these two methods reads the object back and compares it with what was written.
   // write_object() returns the stored size in bytes.
   [[nodiscard]] Result<void> write_manifest(const std::string& backup_name, const Manifest& manifest) const;

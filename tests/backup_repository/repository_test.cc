@@ -394,6 +394,33 @@ TEST_F(RepositoryTest, SpotCheckFindsARottenBlobWithinOneRoundAndTriggersAFullCh
   expect_restores(first, chat);
 }
 
+TEST_F(RepositoryTest, BackupThatRepairsDamageAndThenFailsStillRequestsAFullCheck) {
+  ASSERT_EQ(outcome_of(write(monday)), "success");
+  const Repository repository = open();
+  s3.objects.at(object_name(repository.codec().id_of(ObjectKind::state_piece, monday.state))).back() ^= 1;
+  const std::string new_blob = object_name(repository.codec().id_of(ObjectKind::blob, "new blob"));
+  s3.intercept = [&new_blob](const outbound::Request& request) {
+    return request.url.contains(new_blob) ? std::optional<outbound::Result>(FakeS3::error(403, "Denied"))
+                                          : std::nullopt;
+  };
+  ASSERT_THAT(outcome_of(write({monday.state, {"new blob"}})), HasSubstr("Denied"));
+  EXPECT_EQ(repository.is_full_check_requested(kOurCluster), true);
+}
+
+TEST_F(RepositoryTest, BackupFailsIfAnotherChatCreatedTheRepositoryAtTheSameTime) {
+  // The other chat also found no descriptor, and writes its own after ours.
+  const Repository ours = open();
+  s3.objects.erase("parley-repository");
+  ASSERT_EQ(outcome_of(write(tuesday, kOtherCluster)), "success");
+
+  FakeSource source(monday, kOurCluster, 1);
+  EXPECT_THAT(outcome_of(write_from(ours, source)), HasSubstr("was replaced"));
+  const auto retried = write(monday);
+  ASSERT_EQ(outcome_of(retried), "success");
+  expect_restores(retried->name, monday);
+  EXPECT_THAT(verify(open()).damaged_backups, IsEmpty());
+}
+
 TEST_F(RepositoryTest, BlobThatDisappearsAndCannotBeReplacedDoesNotCountAsRepaired) {
   ASSERT_EQ(outcome_of(write(monday)), "success");
   const Repository repository = open();
