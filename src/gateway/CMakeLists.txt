@@ -70,6 +70,7 @@ parley_library(parley_gateway
     rpc/grpc_protocol.cc
     rpc/grpc_reflection.cc
     rpc/message_codec.cc
+    rpc/overdue_calls.cc
     rpc/request_decoder.cc
     rpc/rpc_method.cc
     rpc/unary_call.cc

@@ -211,7 +211,9 @@ void Gateway::stop(std::chrono::milliseconds grace) {
   if (state_->owns_loop) {
     state_->loop->stop();
   } else {
-    state_->loop->run_and_wait([] {});  // Wait for the handlers that were already queued on the shared loop.
+    // Wait for the tasks that post() has queued on the shared loop. Tasks from post_for() may still run
+    // later.
+    state_->loop->run_and_wait([] {});
   }
 }
 

@@ -135,11 +135,24 @@ Response foreign_origin_response(const Request& request) {
   return error_with_status(403, base::refused(base::Code::permission_denied, "FOREIGN_ORIGIN", message));
 }
 
+base::Error still_starting() {
+  return base::refused(base::Code::unavailable, "STARTING", "This node is starting; try another node.");
+}
+
+// Returns the deadline that results if the timeout in the request's headers begins now. Returns nullopt if
+// the request has no timeout, or is not a valid API call.
+std::optional<node::Deadline> requested_deadline(const Request& request) {
+  const RpcMethod* const rpc_method = find_rpc_method(request.path);
+  const auto dialect = rpc_method != nullptr ? Dialect::detect(request, rpc_method->kind) : std::nullopt;
+  return dialect ? dialect->check_headers(request).value_or(std::nullopt) : std::nullopt;
+}
+
 }  // namespace
 
 Router::Router(const GatewayOptions& options, std::shared_ptr<EventLoop> loop)
     : options_(options),
       loop_(std::move(loop)),
+      overdue_calls_(std::make_shared<OverdueCalls>(*loop_, options.limits.overdue_call_grace)),
       health_(std::make_shared<GrpcHealth>(options.limits.max_health_watches)),
       reflection_(options.limits.max_reflection_streams),
       workers_(std::make_shared<WorkerPool>(options.limits)) {}
@@ -150,9 +163,17 @@ void Router::serve(const RouterTargets& targets) {
   hooks_ = std::make_shared<IncomingHooks>(targets.service, targets.node, loop_, workers_, options_.limits);
   origin_policy_.emplace(targets.own_addresses);
   health_->begin_serving([&node = targets.node] { return node::why_not_ready(node.status()).empty(); });
-  for (auto& [weak, request] : std::exchange(startup_queue_, {})) {
-    if (const auto exchange = weak.lock()) {
-      handle(exchange, std::move(request));
+  for (QueuedRequest& queued : std::exchange(startup_queue_, {})) {
+    const auto exchange = queued.exchange.lock();
+    if (!exchange) {
+      continue;
+    }
+    if (queued.deadline && *queued.deadline <= std::chrono::steady_clock::now()) {
+      // The client has given up, and may have sent later writes to another node. Executing the call now would
+      // put it after those writes.
+      exchange->respond(make_rejection(queued.request, 503, still_starting()));
+    } else {
+      handle(exchange, std::move(queued.request));
     }
   }
 }
@@ -191,11 +212,10 @@ void Router::handle(const std::shared_ptr<Exchange>& exchange, Request request) 
 void Router::queue_until_serving(const std::shared_ptr<Exchange>& exchange, Request request) {
   startup_queue_bytes_ += request.body.size();
   if (startup_queue_.size() < kMaxStartupQueueRequests && startup_queue_bytes_ <= kMaxStartupQueueBytes) {
-    startup_queue_.emplace_back(exchange, std::move(request));
+    const auto deadline = requested_deadline(request);
+    startup_queue_.push_back({.exchange = exchange, .request = std::move(request), .deadline = deadline});
   } else {
-    exchange->respond(make_rejection(
-        request, 503,
-        base::refused(base::Code::unavailable, "STARTING", "This node is starting; try another node.")));
+    exchange->respond(make_rejection(request, 503, still_starting()));
   }
 }
 
@@ -310,6 +330,7 @@ void Router::start_unary_call(const std::shared_ptr<Exchange>& exchange, const C
   }
   service::CallContext context = make_call_context(*exchange, call_info.method, request, deadline);
   context.executor = unary;
+  overdue_calls_->add(unary, deadline);
   decode(*exchange, call_info, request, deadline,
          [&api = targets_->service, method = call_info.method.id, unary,
           context = std::move(context)](const base::Result<std::string>& bytes) mutable {

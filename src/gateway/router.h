@@ -22,6 +22,7 @@
 #include "gateway/rpc/dialect.h"
 #include "gateway/rpc/event_encoder.h"
 #include "gateway/rpc/grpc_reflection.h"
+#include "gateway/rpc/overdue_calls.h"
 #include "gateway/rpc/rpc_method.h"
 #include "gateway/rpc/unary_call.h"
 #include "gateway/web/file_downloads.h"
@@ -63,6 +64,13 @@ class Router final : public RequestHandler {
                                         const base::Error& error) override;
 
  private:
+  // A request that arrived before serve().
+  struct QueuedRequest {
+    std::weak_ptr<Exchange> exchange;
+    Request request;
+    std::optional<node::Deadline> deadline;  // Set if the client has limited the duration of its call.
+  };
+
   void queue_until_serving(const std::shared_ptr<Exchange>& exchange, Request request);
   void handle_browser_request(const std::shared_ptr<Exchange>& exchange, Request request);
   void handle_rpc(const std::shared_ptr<Exchange>& exchange, Request request,
@@ -91,10 +99,10 @@ class Router final : public RequestHandler {
   const GatewayOptions options_;
   const std::shared_ptr<EventLoop> loop_;
   std::optional<RouterTargets> targets_;
-  // Requests that are queued until serve().
-  std::vector<std::pair<std::weak_ptr<Exchange>, Request>> startup_queue_;
+  std::vector<QueuedRequest> startup_queue_;
   // The total body size of the requests passed to queue_until_serving(), including those that it rejected.
   std::size_t startup_queue_bytes_ = 0;
+  const std::shared_ptr<OverdueCalls> overdue_calls_;
   const std::shared_ptr<GrpcHealth> health_;
   GrpcReflection reflection_;
   std::optional<FileDownloads> downloads_;     // Set by serve().

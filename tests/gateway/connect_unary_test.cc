@@ -298,6 +298,43 @@ TEST_F(Connect, Http2DisconnectDoesNotCancelWrite) {
   EXPECT_TRUE(wait_until([&] { return api_.node.writes() == before + 1; }));
 }
 
+class OverdueCall : public GatewayFixture {
+ protected:
+  OverdueCall() : GatewayFixture({.overdue_call_grace = std::chrono::milliseconds(0)}) {}
+};
+
+TEST_F(OverdueCall, FailsWhileTheNodeHangsAndItsLateResponseIsDropped) {
+  const User alice = api_.create_account("alice");
+  const User bob = api_.create_account("bob");
+  const auto headers = [](const User& user, const char* timeout_ms) {
+    return Headers{
+        {"Content-Type", kJson}, {"Authorization", user.authorization()}, {"Connect-Timeout-Ms", timeout_ms}};
+  };
+  auto connection = connect();
+  api_.node.hold_requests(true);
+  const HttpReply overdue =
+      connection.round_trip("POST", kMessages + "ListConversations", headers(alice, "500"), "{}");
+  ASSERT_EQ(overdue.status, 504);
+  EXPECT_THAT(overdue.body, HasSubstr("did not finish the call in time"));
+
+  // The node continues while the connection's next call is waiting. That call must get its own response.
+  const auto held_before = api_.node.held_count();
+  ASSERT_TRUE(
+      connection.request("POST", kAccounts + "GetAccount", headers(bob, "60000"), R"({"name":"bob"})"));
+  ASSERT_TRUE(wait_until([&] { return api_.node.held_count() > held_before; }));
+  api_.node.hold_requests(false);
+  EXPECT_THAT(connection.read_reply().value_or(HttpReply{}).body, HasSubstr("bob"));
+}
+
+// Returns the next DATA frame, or an empty frame if the connection ends first.
+RawHttp2::Frame next_data_frame(const RawHttp2& client) {
+  auto frame = client.receive();
+  while (frame && frame->type != RawHttp2::Type::data) {
+    frame = client.receive();
+  }
+  return frame.value_or(RawHttp2::Frame{});
+}
+
 TEST_F(Connect, DuringStartupGrpcCallsWait) {
   const auto starting = gateway::Gateway::listen({.listen = {"127.0.0.1", 0}, .advertise = {}, .limits = {}});
   ASSERT_TRUE(starting);
@@ -307,21 +344,32 @@ TEST_F(Connect, DuringStartupGrpcCallsWait) {
   log_in.set_password(api_.create_account("alice").password);
   client.request(1, kAccounts + "LogIn", {{"content-type", "application/grpc"}, {"te", "trailers"}},
                  as_envelope(log_in.SerializeAsString()));
-  const auto next_data = [&] {
-    auto frame = client.receive();
-    while (frame && frame->type != RawHttp2::Type::data) {
-      frame = client.receive();
-    }
-    return frame.value_or(RawHttp2::Frame{});
-  };
   // The health check follows the LogIn call on the same connection, so the health check's response shows that
   // the LogIn call has arrived.
   client.request(3, "/healthz", {});
-  ASSERT_EQ(next_data().stream, 3U);
+  ASSERT_EQ(next_data_frame(client).stream, 3U);
   (*starting)->serve(*api_.service, api_.node, metrics_);
-  const auto response = next_data();
+  const auto response = next_data_frame(client);
   EXPECT_EQ(response.stream, 1U);
   EXPECT_THAT(response.payload, HasSubstr("alice"));
+}
+
+TEST_F(Connect, CallWhoseDeadlinePassesDuringStartupIsNotExecuted) {
+  constexpr std::chrono::milliseconds kTimeout{200};
+  const auto starting = gateway::Gateway::listen({.listen = {"127.0.0.1", 0}, .advertise = {}, .limits = {}});
+  ASSERT_TRUE(starting);
+  const RawHttp2 client((*starting)->port());
+  client.request(1, kAccounts + "LogIn",
+                 {{"content-type", kJson}, {"connect-timeout-ms", std::to_string(kTimeout.count())}},
+                 R"({"name":"alice","password":")" + api_.create_account("alice").password + R"("})");
+  client.request(3, "/healthz", {});
+  ASSERT_EQ(next_data_frame(client).stream, 3U);  // The LogIn call has arrived too.
+  const auto expires_at = std::chrono::steady_clock::now() + kTimeout;
+  ASSERT_TRUE(wait_until([&] { return std::chrono::steady_clock::now() > expires_at; }));
+  const auto writes_before = api_.node.writes();
+  (*starting)->serve(*api_.service, api_.node, metrics_);
+  EXPECT_THAT(next_data_frame(client).payload, HasSubstr("This node is starting"));
+  EXPECT_EQ(api_.node.writes(), writes_before);
 }
 
 TEST_F(Connect, HalfClosedClientStillGetsResponse) {

@@ -57,7 +57,12 @@ Response UnaryCall::encode(base::Result<service::EncodedResponse> result) const 
   return response;
 }
 
-void UnaryCall::respond(Response response) const {
+void UnaryCall::respond(Response response) {
+  // An HTTP/1.1 connection uses one exchange for all its requests, so a second response would be taken for
+  // the response to the client's next request.
+  if (std::exchange(has_responded_, true)) {
+    return;
+  }
   if (const auto exchange = exchange_.lock()) {
     exchange->respond(std::move(response));
   }

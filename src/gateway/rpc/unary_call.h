@@ -34,18 +34,20 @@ class UnaryCall final : public service::Executor, public std::enable_shared_from
   // time is charged to this call's connection.
   void post(std::move_only_function<void()> task) override;
 
-  // Encodes the response or error, and sends it to the client. Must be called at most once.
+  // Encodes the response or error, and sends it to the client. If this is called twice, the client gets only
+  // the response that is encoded first (see OverdueCalls).
   void complete(base::Result<service::EncodedResponse> result);
 
  private:
   [[nodiscard]] Response encode(base::Result<service::EncodedResponse> result) const;
-  void respond(Response response) const;  // For the network thread only.
+  void respond(Response response);  // For the network thread only.
 
   const std::weak_ptr<Exchange> exchange_;
   const ClientId client_;
   const CallInfo call_info_;
   const std::shared_ptr<EventLoop> loop_;
   const std::shared_ptr<WorkerPool> workers_;
+  bool has_responded_ = false;  // For the network thread only.
 };
 
 }  // namespace parley::gateway

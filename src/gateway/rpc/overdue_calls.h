@@ -1,0 +1,49 @@
+// OverdueCalls fails the unary calls that are still unanswered some time after their deadline.
+//
+// Normally the component that holds a request enforces its deadline, and knows best whether the request took
+// effect. A thread that hangs, for example in a read of the state file, cannot do so (docs/protocol.md, rule
+// 16). OverdueCalls is the fallback for that case. It does not cancel the request, so its error says that the
+// outcome is unknown.
+//
+// A timer for each call would slow down every call. One timer therefore checks all calls, and runs only while
+// there are calls to check. Used only on the network thread.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <vector>
+
+#include "gateway/net/event_loop.h"
+#include "gateway/rpc/unary_call.h"
+#include "node/api/chat_node.h"
+
+namespace parley::gateway {
+
+class OverdueCalls : public std::enable_shared_from_this<OverdueCalls> {
+ public:
+  // A call is overdue once its deadline has passed by `grace`. `loop` must outlive all calls of add().
+  OverdueCalls(EventLoop& loop, std::chrono::milliseconds grace) : loop_(loop), grace_(grace) {}
+
+  // Begins to check `call`, without keeping it alive. A finished call is forgotten automatically. As in the
+  // service, the deadline is at most base::kMaxDeadline_ms from now.
+  void add(const std::shared_ptr<UnaryCall>& call, node::Deadline deadline);
+
+ private:
+  struct Entry {
+    std::weak_ptr<UnaryCall> call;
+    node::Deadline overdue_at;
+  };
+
+  void forget_finished_calls();
+  void schedule_check();
+  void fail_overdue_calls();
+
+  EventLoop& loop_;
+  const std::chrono::milliseconds grace_;
+  std::vector<Entry> entries_;
+  std::size_t size_after_clean_up_ = 0;  // The size of `entries_` after the last forget_finished_calls().
+  bool is_check_scheduled_ = false;
+};
+
+}  // namespace parley::gateway
