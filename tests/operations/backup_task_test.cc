@@ -256,6 +256,20 @@ TEST_F(BackupTaskTest, WaitsForTheUpgradeOfAllNodes) {
   EXPECT_THAT(makers(), ElementsAre(2));
 }
 
+TEST_F(BackupTaskTest, StopsReportingTheUpgradeOnceAnotherNodeHasMadeTheBackup) {
+  cluster.set_older_release(3);
+  nodes.start(1);
+  nodes.start(2);
+  nodes.run_for(minutes(5));
+  ASSERT_THAT(nodes.status(1).last_error, HasSubstr("once every node runs"));
+  ASSERT_THAT(nodes.status(2).last_error, HasSubstr("once every node runs"));
+  cluster.set_older_release(3, false);
+  nodes.run_for(seconds(5));
+  ASSERT_EQ(makers().size(), 1U);
+  EXPECT_EQ(nodes.status(1).last_error, "");
+  EXPECT_EQ(nodes.status(2).last_error, "");
+}
+
 // Parses `texts` as backup settings. Returns the backup interval in seconds, "off" if backups are disabled,
 // or "SETTING: MESSAGE" on an error.
 std::string parse_backup_setting_texts(std::map<std::string, std::string> texts) {

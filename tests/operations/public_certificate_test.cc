@@ -382,6 +382,22 @@ TEST_F(PublicCertificate, SlowsDownWhileItsProgressCannotBeSaved) {
   EXPECT_THAT(error_at(1), HasSubstr("cannot be saved"));
 }
 
+TEST_F(PublicCertificate, ForgetsAFailedSaveOnceAnotherNodeHasSaved) {
+  cluster.on_write([](base::NodeId writer, const Record&) {
+    return writer == base::NodeId(1) ? WriteFault::refused : WriteFault::none;
+  });
+  run();
+  ASSERT_THAT(error_at(1), HasSubstr("cannot be saved"));
+  cluster.set_leader(2);
+  obtain_first();
+
+  cluster.on_write([](base::NodeId, const Record&) { return WriteFault::none; });
+  cluster.set_leader(1);
+  advance(60 * kOneDay_s);
+  std::ignore = node(1).task->run_once({});
+  EXPECT_THAT(error_at(1), ::testing::Not(HasSubstr("cannot be saved")));
+}
+
 TEST_F(PublicCertificate, FollowsTheRenewalWindowWithinTheWeeklyLimit) {
   server.renewal_info =
       R"({"suggestedWindow":{"start":"2027-02-01T00:00:00Z","end":"2027-02-02T00:00:00Z"}})";

@@ -82,7 +82,13 @@ std::chrono::milliseconds PublicCertificateTask::run_once(const std::stop_token&
   }
   const Situation situation{settings_, rotation->finished_rotations, cluster_.now_unix_s()};
   const bool is_due = due_step(local->state, situation) != Step::none;
-  if (std::exchange(seen_version_, local->version) != local->version || !is_due || !due_since_unix_s_) {
+  const bool has_new_version = std::exchange(seen_version_, local->version) != local->version;
+  if (has_new_version) {
+    // Some node has saved the State, so an earlier failure of this node to save it is out of date.
+    failed_saves_ = 0;
+    save_error_.clear();
+  }
+  if (has_new_version || !is_due || !due_since_unix_s_) {
     due_since_unix_s_ = situation.now_unix_s;
   }
   publish_status(local->state, situation, is_due ? obstacle(local->state) : "");
