@@ -95,8 +95,15 @@ struct NodeEntries {
 
 std::expected<NodeEntries, std::string> lock_node_entries(wal::FileSystem& files, const std::string& path) {
   const fs::path log = fs::path(path) / "log";
+  const fs::path store = fs::path(path) / blobs::kFolder;
   std::error_code error;
-  if (!fs::exists(path, error)) {
+  const bool has_folder = fs::exists(path, error);
+  const bool has_log = !error && fs::exists(log, error);
+  const bool has_store = !error && fs::exists(store, error);
+  if (error) {
+    return std::unexpected("cannot read " + path + ": " + error.message() + "; nothing was removed");
+  }
+  if (!has_folder) {
     return {};
   }
   auto entries = list_node_entries(path, is_node_entry);
@@ -104,7 +111,7 @@ std::expected<NodeEntries, std::string> lock_node_entries(wal::FileSystem& files
     return std::unexpected(std::move(entries).error());
   }
   std::unique_ptr<wal::FolderLock> lock;
-  if (fs::exists(log, error)) {
+  if (has_log) {
     auto locked = files.lock_folder(log);
     if (!locked) {
       return std::unexpected(node::describe_folder_error(path, locked.error()) + "; nothing was removed");
@@ -121,16 +128,13 @@ std::expected<NodeEntries, std::string> lock_node_entries(wal::FileSystem& files
     std::ranges::sort(*segments);
     entries->insert(entries->begin(), segments->begin(), segments->end());
   }
-  if (const fs::path store = fs::path(path) / blobs::kFolder; fs::exists(store, error)) {
+  if (has_store) {
     const auto buckets = list_node_entries(store, blobs::is_store_entry);
     if (!buckets) {
       return std::unexpected(buckets.error());
     }
     std::erase(*entries, store);  // Keep the blob folder itself: it may be a mount point or a symlink.
     entries->insert(entries->end(), buckets->begin(), buckets->end());
-  }
-  if (error) {
-    return std::unexpected("cannot read " + path + ": " + error.message() + "; nothing was removed");
   }
   return NodeEntries{std::move(lock), *std::move(entries)};
 }

@@ -5,8 +5,11 @@
 
 #include <cerrno>
 #include <ctime>
+#include <ranges>
 #include <set>
+#include <span>
 #include <system_error>
+#include <tuple>
 
 #include "blobs/store.h"
 
@@ -52,18 +55,17 @@ wal::DiskResult<void> link_to_blob_disk(wal::FileSystem& files, const Path& asid
 wal::DiskResult<void> move_by_copying(wal::FileSystem& files, const Path& from, const Path& to) {
   std::error_code error;
   std::filesystem::copy_file(from, to, error);
-  if (error) {
-    return as_disk_result("copy", from, error);
-  }
-  const auto copy = files.open(to);
-  if (!copy) {
-    return std::unexpected(copy.error());
-  }
-  auto done = (*copy)->sync_data();
+  auto done = as_disk_result("copy", from, error)
+                  .and_then([&] { return files.open(to); })
+                  .and_then([](const auto& copy) { return copy->sync_data(); })
+                  .and_then([&] { return files.sync_folder(to.parent_path()); });
   if (done) {
-    done = files.sync_folder(to.parent_path());
+    return files.remove(from);
   }
-  return done ? files.remove(from) : done;
+  if (error != std::errc::file_exists) {
+    std::ignore = files.remove(to);  // An incomplete copy must not be mistaken for the file.
+  }
+  return done;
 }
 
 wal::DiskResult<void> move_entry(wal::FileSystem& files, const Path& from, const Path& to,
@@ -81,6 +83,28 @@ wal::DiskResult<void> move_entry(wal::FileSystem& files, const Path& from, const
   return done ? files.rename(from, to) : done;
 }
 
+// Reverses the moves of the entries in `moved`, and removes `aside` and its subfolders if they are then
+// empty. The entries return in the opposite order, so an interruption leaves the same result as an
+// interrupted move_aside().
+wal::DiskResult<void> move_back(wal::FileSystem& files, const Path& aside, std::span<const Path> moved) {
+  for (const Path& entry : std::views::reverse(moved)) {
+    const Path from = aside / entry.lexically_relative(aside.parent_path());
+    auto done = files.rename(from, entry);
+    if (!done && done.error().errno_value == EXDEV) {
+      done = move_by_copying(files, from, entry);
+    }
+    if (done = done ? files.sync_folder(entry.parent_path()) : done; !done) {
+      return done;
+    }
+  }
+  std::error_code ignored;
+  const Path on_blob_disk = aside.parent_path() / blobs::kFolder / aside.filename();
+  for (const Path& folder : {aside / "log", aside / blobs::kFolder, on_blob_disk, aside}) {
+    std::filesystem::remove(folder, ignored);
+  }
+  return {};
+}
+
 }  // namespace
 
 std::expected<std::filesystem::path, std::string> move_aside(wal::FileSystem& files, const Path& data_folder,
@@ -89,6 +113,7 @@ std::expected<std::filesystem::path, std::string> move_aside(wal::FileSystem& fi
   auto done = wal::make_durable_folder(files, aside);
   std::set<Path> targets = {aside};
   std::set<Path> sources;
+  std::size_t moved_count = 0;
   for (const Path& entry : entries) {
     const Path to = aside / entry.lexically_relative(data_folder);
     sources.insert(entry.parent_path());
@@ -97,6 +122,7 @@ std::expected<std::filesystem::path, std::string> move_aside(wal::FileSystem& fi
     }
     if (done) {
       done = move_entry(files, entry, to, aside);
+      moved_count += done ? 1U : 0U;
     }
   }
   for (const auto* folders : {&targets, &sources}) {
@@ -104,11 +130,21 @@ std::expected<std::filesystem::path, std::string> move_aside(wal::FileSystem& fi
       done = done ? files.sync_folder(folder) : done;
     }
   }
-  if (!done) {
-    return std::unexpected(fmt::format("cannot move the data to {}: {}; nothing was deleted", aside.string(),
-                                       done.error().describe()));
+  if (done) {
+    return aside;
   }
-  return aside;
+  std::string message = fmt::format("cannot move the data to {}: {}; nothing was deleted", aside.string(),
+                                    done.error().describe());
+  // Do not leave the data split between two folders. The node would start without its uploaded files, and a
+  // second attempt would put the rest of the data into a third folder.
+  if (const auto reversed = move_back(files, aside, std::span(entries).first(moved_count)); !reversed) {
+    message += fmt::format(
+        ". Part of the data is in that folder and could not be moved back ({}); move it back to {} before "
+        "you "
+        "start the node or try again",
+        reversed.error().describe(), data_folder.string());
+  }
+  return std::unexpected(std::move(message));
 }
 
 }  // namespace parley::parleyd

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "parleyd/data_folder.h"
+#include "parleyd/set_aside.h"
 #include "wal/file_system.h"
 
 namespace parley::parleyd {
@@ -127,6 +128,28 @@ TEST_F(DataFolder, SettingAsideKeepsAllFiles) {
     EXPECT_TRUE(fs::exists(*first + "/" + name)) << name;
     EXPECT_FALSE(fs::exists(path_ / name)) << name;
   }
+}
+
+TEST_F(DataFolder, FailedSettingAsideMovesTheFilesBack) {
+  fs::create_directories(path_ / "blobs/0a");
+  create_file("blobs/0a/0a1b");
+  create_file(kSegment);
+  const auto aside = move_aside(*files_, path_, {path_ / "blobs/0a", path_ / kSegment, path_ / "absent"});
+  ASSERT_FALSE(aside);
+  EXPECT_THAT(aside.error(), ::testing::HasSubstr("nothing was deleted"));
+  EXPECT_TRUE(fs::exists(path_ / "blobs/0a/0a1b"));
+  EXPECT_TRUE(fs::exists(path_ / kSegment));
+  EXPECT_THAT(files_->list(path_).value(), ::testing::ElementsAre("blobs", "log"));
+}
+
+// A link that points to itself cannot be examined, even by root.
+TEST_F(DataFolder, SettingAsideFailsIfTheFolderOrItsLogCannotBeExamined) {
+  create_file("state.db");
+  fs::remove(path_ / "log");
+  fs::create_symlink("log", path_ / "log");
+  EXPECT_FALSE(set_data_folder_aside(*files_, path_));
+  EXPECT_TRUE(fs::exists(path_ / "state.db"));
+  EXPECT_FALSE(set_data_folder_aside(*files_, path_ / "log"));
 }
 
 TEST_F(DataFolder, ResetAcceptsAMissingFolder) { EXPECT_TRUE(empty_data_folder(*files_, path_ / "absent")); }
