@@ -17,6 +17,7 @@ import socket
 import ssl
 import struct
 import subprocess
+import tempfile
 import tomllib
 import unittest
 import urllib.error
@@ -278,6 +279,43 @@ class Setup(ProgramTest):
         self.assertRegex(
             self.refused(host, *host.domain), "(?s)but its log is missing.*Correct the problem above before"
         )
+
+    def test_start_over_clears_the_marker_files_of_a_folder_without_data(self):
+        host = self.first
+        (host.data / "restoring").mkdir(parents=True)
+        (host.data / "removed").touch()
+        self.assertIn("--start-over", self.refused(host, *host.domain))
+        self.assertIn("adminLink", self.set_up(host, *host.domain, "--start-over"))
+
+    def test_failed_start_over_moves_the_log_back_to_its_own_disk(self):
+        host = self.first
+        other_disk = Path(self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")))
+        host.data.mkdir()
+        (host.data / "log").symlink_to(other_disk)
+        host.register("ann", self.set_up(host, *host.domain)["adminLink"])
+        self.parley("cluster", "backup", "chat.backup")
+        # A restore refuses a data folder in which `log` exists, so the setup fails after it has set the data aside.
+        self.assertIn(
+            "as it was before",
+            self.parley("setup", *host.flags, "--restore", "chat.backup", "--real", "--start-over", code=1),
+        )
+        self.assertEqual(list(host.data.glob("set-aside-*")), [])
+        self.assertIn("token", host.call("LogIn", name="ann", password=PASSWORD))
+
+    def test_node_that_crashed_while_it_switched_its_ca_is_started_again(self):
+        host, other = self.first, self.host("other")
+        for each in (host, other):
+            self.set_up(each, *each.domain)
+            each.kill()
+        # The node has written the key of the new CA, but not yet its certificate.
+        tls = host.folder / "tls"
+        for name, source in (("previous", tls), ("next", other.folder / "tls")):
+            pem = (source / "authority.crt").read_text() + (source / "authority.key").read_text()
+            (tls / f"{name}-authority.pem").write_text(pem)
+            (tls / f"{name}-authority.pem").chmod(0o600)
+        shutil.copy(other.folder / "tls/authority.key", tls)
+        self.set_up(host)
+        self.assertIsNotNone(host.pid())
 
     def test_a_failure_names_the_changes_that_remain(self):
         host = self.first

@@ -18,10 +18,16 @@
 #include "cli/setup/data_step.h"
 #include "cli/setup/local_node.h"
 #include "cli/setup/network_probes.h"
+#include "tls/ca_set.h"
 #include "tls/certificate_files.h"
 
 namespace parley::cli::setup {
 namespace {
+
+// Loads the CA in the same way as the node, which can cope with a crash in the middle of a CA rotation.
+tls::Result<tls::CertificateAuthority> load_current_ca(const std::string& folder) {
+  return tls::CaSet::load(folder).transform([](const tls::CaSet& cas) { return cas.current(); });
+}
 
 bool path_exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
@@ -166,7 +172,7 @@ base::Result<Machine> inspect_machine(const Request& request) {
     machine.cluster_id = LocalNode(paths.data, {}).status().value_or(NodeState()).cluster_id;
   }
   if (path_exists(tls::ca_certificate_file(paths.tls)) || path_exists(paths.tls + "/authority.key")) {
-    const auto ca = tls::load_ca(paths.tls);
+    const auto ca = load_current_ca(paths.tls);
     // An unusable CA gets a placeholder instead of a fingerprint. The placeholder is not empty, so it shows
     // that the machine has a CA. It matches no real fingerprint, so the setup plan never keeps that CA.
     machine.ca_fingerprint = ca ? ca->fingerprint() : "unusable";
@@ -190,7 +196,7 @@ void inspect_network(const Request& request, Machine& machine) {
   const auto chat = request.chat ? request.chat : chat_address_of(machine.settings);
   if (chat && !request.join) {
     machine.domain_addresses = look_up_host(chat->host_port.host);
-    const auto ca = tls::load_ca(machine.paths.tls);
+    const auto ca = load_current_ca(machine.paths.tls);
     machine.ca_covers_domain = ca && ca->may_certify(chat->host_port.host);
   }
 }

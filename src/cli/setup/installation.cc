@@ -180,9 +180,9 @@ class Installation {
     base::Result<void> made;
     // Refuse a data folder that holds another program's files. Reversing a failed setup deletes everything
     // that has appeared in the folder since the start, which could include that program's new files.
-    if (const std::string foreign = find_foreign_entry(
-            paths_.data,
-            {"log", "blobs", "lock", "joins", "restoring", "search.db", "state", "admin.sock", "set-aside-"});
+    if (const std::string foreign =
+            find_foreign_entry(paths_.data, {"log", "blobs", "lock", "joins", "removed", "begin-anew",
+                                             "restoring", "search.db", "state", "admin.sock", "set-aside-"});
         !machine_.has_data && !foreign.empty()) {
       return refusal(
           "FOREIGN_DATA",

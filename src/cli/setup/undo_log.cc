@@ -62,13 +62,39 @@ std::set<Path> list_two_levels(const Path& folder) {
   return paths;
 }
 
+// Moves a file to another disk, where a rename cannot move it.
+base::Result<void> copy_and_delete(const Path& from, const Path& to) {
+  struct stat source{};
+  const auto contents = base::read_regular_file(from);
+  if (!contents || ::stat(from.c_str(), &source) != 0) {
+    return refusal("FILE", "cannot move " + from.string() + ", because it is not a readable file");
+  }
+  if (::access(to.c_str(), F_OK) != 0) {
+    const auto copied =
+        write_owned_file(to, *contents, source.st_mode & 0777, {source.st_uid, source.st_gid});
+    return copied ? delete_path(from) : copied;
+  }
+  // If `parleyd --set-aside` was interrupted while it copied this file, `to` is the original, and `from`
+  // holds the part that was copied.
+  return base::read_regular_file(to).value_or("").starts_with(*contents)
+             ? delete_path(from)
+             : refusal("FILE", "cannot move " + from.string() + ", because " + to.string() + " exists");
+}
+
+base::Result<void> move_to_any_disk(const Path& from, const Path& to) {
+  std::error_code error;
+  std::filesystem::rename(from, to, error);
+  return error == std::errc::cross_device_link ? copy_and_delete(from, to) : file_result("move", from, error);
+}
+
 // Moves the contents of `from` into `to`, and deletes `from`. A subfolder that exists in both is merged
 // rather than replaced, because the one in `to` may be a mount point, which a rename cannot replace.
 base::Result<void> merge_folder(const Path& from, const Path& to) {
   std::error_code error;
   for (const Path& entry : list_folder(from)) {
     const Path target = to / entry.filename();
-    if (auto moved = is_directory(target, error) ? merge_folder(entry, target) : rename_path(entry, target);
+    if (auto moved =
+            is_directory(target, error) ? merge_folder(entry, target) : move_to_any_disk(entry, target);
         !moved) {
       return moved;
     }
