@@ -390,5 +390,11 @@ TEST_F(Download, OptionalDownloadIsRetriedAndThenReported) {
   EXPECT_EQ(reported(Reason::download_skipped), (Subjects{{"plan", 1}}));
 }
 
+TEST_F(Download, RateLimitedDownloadIsRetried) {
+  slack.response = outbound::Response{429, {{"retry-after", "1"}}, ""};
+  EXPECT_THAT(run(), HasSubstr("HTTP status 429"));
+  EXPECT_EQ(slack.requests.size(), 3U);
+}
+
 }  // namespace
 }  // namespace parley::importer

@@ -4,10 +4,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ctime>
 #include <span>
+#include <thread>
 #include <utility>
 
 #include "base/limits.h"
+#include "outbound/retry_after.h"
 
 namespace parley::importer {
 namespace {
@@ -25,7 +28,17 @@ Status fill_chunk(ByteReader& read, std::span<char> buffer) {
 }
 
 bool is_temporary_failure(const outbound::Result& response) {
-  return response ? response->status >= 500 : response.error().kind == outbound::FailureKind::unreachable;
+  return response ? response->status == 429 || response->status >= 500
+                  : response.error().kind == outbound::FailureKind::unreachable;
+}
+
+// Returns the time to wait before a failed download is tried again. A Retry-After header can extend it.
+std::chrono::seconds download_retry_delay(const outbound::Result& response) {
+  constexpr std::int64_t kMinDelay_s = 1;
+  constexpr std::int64_t kMaxDelay_s = 120;
+  const std::string header(response ? response->header("retry-after").value_or("") : "");
+  return std::chrono::seconds(
+      std::clamp(outbound::parse_retry_after(header, std::time(nullptr)), kMinDelay_s, kMaxDelay_s));
 }
 
 }  // namespace
@@ -120,6 +133,7 @@ Result<std::optional<std::string>> FileCopier::download(const File& file) {
   }
   outbound::Result response = sender_.send(request, {});
   for (int attempt = 1; attempt < kAttempts && is_temporary_failure(response); ++attempt) {
+    std::this_thread::sleep_for(download_retry_delay(response));
     response = sender_.send(request, {});
   }
   if (!response && response.error().kind == outbound::FailureKind::address_refused) {

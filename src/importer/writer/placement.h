@@ -33,8 +33,9 @@ class Placement {
   // Locks a part that can take the messages from `first_new` on, and creates such a part if necessary. That
   // part is then the last of parts(). `first_new` is the first message that is not imported yet.
   [[nodiscard]] Status lock_for(const Message& first_new);
-  // Creates the conversation for a source conversation that has no messages. Creates nothing if the
-  // destination already has a conversation with the same name or the same accounts.
+  // Creates the conversation for a source conversation that has no messages. If the destination already has
+  // a conversation with the same name or the same accounts, that one is used if the import may take it over.
+  // Otherwise nothing is created.
   [[nodiscard]] Status create_empty();
 
   [[nodiscard]] const std::vector<Part>& parts() const { return parts_; }
