@@ -148,3 +148,32 @@ test('a half-typed mention is not looked up while the members are still loading'
   expect(namesLookedUp).toContain('no-such-name');
   expect(namesLookedUp).not.toContain('ann');
 });
+
+test('text that is typed while an edit is being saved stays in the composer', async ({ open, person }) => {
+  const ann = await person('ann');
+  await ann.send(ann.name, 'first');
+  const chat = await open({ as: ann, serviceWorkers: 'block' });
+  const { page, composer } = chat;
+  await chat.row(ann.name).click();
+  await expect(chat.messages).toContainText('first');
+  let releaseEdit = (): void => undefined;
+  const isReleased = new Promise<void>((resolve) => (releaseEdit = resolve));
+  await page.route('**/EditMessage', async (route) => {
+    await isReleased;
+    await route.continue().catch(() => undefined); // The web app may have abandoned this attempt meanwhile.
+  });
+  await composer.press('ArrowUp');
+  await expect(composer).toHaveValue('first');
+  await composer.fill('second');
+  await composer.press('Enter');
+  await composer.fill('third');
+  releaseEdit();
+  await expect(chat.messages).toContainText('second');
+
+  // The edit is still open. Enter has no effect until the first response has arrived, so it may have to be repeated.
+  await expect(async () => {
+    await composer.press('Enter');
+    await expect(chat.messages).toContainText('third', { timeout: 1_000 });
+  }).toPass();
+  await expect(composer).toHaveValue('');
+});

@@ -107,6 +107,22 @@ test('a timeline opens at an old message, and marks only the opened item until t
   await until(() => chat.stored.readUpTo === ids[103] && chat.stored.unreadItems.length === 0);
 });
 
+test('a jump to the first unread message does not resume reading if the unread messages cannot be loaded', async () => {
+  const chat = new TeamFixture();
+  const ids = postMany(chat, 300);
+  await chat.signIn();
+  const timeline = await chat.open({ at: ids[290]! });
+  chat.cluster.onCall = (_, name) =>
+    name === 'listMessages' ? Promise.reject(new TypeError('fetch failed')) : undefined;
+  await timeline.jumpToFirstUnread();
+  expect(timeline.isReadingPaused.value).toBe(true);
+
+  chat.cluster.onCall = undefined;
+  await until(() => timeline.error.value === null);
+  await timeline.jumpToFirstUnread();
+  expect([bodies(timeline)[0], timeline.isReadingPaused.value]).toEqual(['0', false]);
+});
+
 test('a link to a missing message opens the newest messages and says why', async () => {
   const chat = new TeamFixture();
   postMany(chat, 100);

@@ -54,3 +54,21 @@ test('a jump loads only the surrounding messages, and scrolling from there reach
     expect(bodies(timeline)).toContain(end);
   }
 });
+
+test('a later jump replaces an unfinished one, which does not report its message as missing', async () => {
+  const cluster = new FakeCluster();
+  for (const name of ['alice', 'bob']) cluster.addPerson(name);
+  const ids = Array.from({ length: 1_000 }, (_, at) => cluster.sendFrom('alice', 'bob', String(at)).id);
+  const tab = FakeBrowser.of(cluster).openTab();
+  onTestFinished(() => {
+    tab.close();
+  });
+  await tab.signIn('alice');
+  const timeline = await tab.open('bob');
+  await timeline.jumpTo(ids[600]!);
+
+  const unfinished = timeline.jumpTo(ids[100]!);
+  expect(await timeline.jumpTo(ids[605]!)).toMatchObject({ ok: true }); // This message is loaded already.
+  expect(await unfinished).toMatchObject({ ok: false, reason: 'JUMP_SUPERSEDED' });
+  expect(bodies(timeline)).toContain('605');
+});

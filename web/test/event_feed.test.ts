@@ -727,6 +727,19 @@ test('a retried logout does not end a session that another tab has started', asy
   expect(tabs.map((tab) => tab.app.session.value)).toMatchObject([{ name: 'bob' }, { name: 'bob' }]);
 });
 
+test('a logout whose response is lost counts as confirmed once a node reports that the session has ended', async () => {
+  const tab = openTab();
+  await tab.signIn('alice');
+  let attempts = 0;
+  cluster.onCall = (_, name) =>
+    name === 'logOut'
+      ? Promise.reject(
+          ++attempts === 1 ? new TypeError('fetch failed') : refusal(Code.Unauthenticated, 'SESSION_ENDED'),
+        )
+      : undefined;
+  expect(await tab.app.logOut()).toMatchObject({ ok: true });
+});
+
 test("a deletion is not retried with the next account's token", async () => {
   const asked: string[] = [];
   cluster.refuseDelete = (name) => {

@@ -1,6 +1,7 @@
 // Tests of responses from lagging nodes. Such a response must not roll back newer data, and what it lacks
 // must be loaded later.
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
+import { Code } from '@connectrpc/connect';
 import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
@@ -23,7 +24,7 @@ import { Drafts } from '../src/model/messages/drafts';
 import { ConversationTimeline, type TimelineContext } from '../src/model/messages/timeline';
 import { openStore } from '../src/model/storage/store';
 import { asInstanceOf, bodies, FakeBrowser, until, type Tab } from './fake_browser';
-import { FakeCluster } from './fake_cluster';
+import { FakeCluster, refusal } from './fake_cluster';
 
 let cluster: FakeCluster;
 let browser: FakeBrowser;
@@ -215,6 +216,20 @@ test('a further page of conversations from a lagging node is corrected when the 
   heal();
   await until(() => tab.row('person-5')?.lastLine === 'first');
   expect([tab.app.conversations.value.length, tab.row('person-59')?.lastLine]).toEqual([60, 'third']);
+});
+
+test('a further page of conversations is requested again after a failure', async () => {
+  manyConversations();
+  await signIn();
+  await until(() => tab.app.hasMoreConversations.value);
+  let reads = 0;
+  // FailoverCaller does not retry this error, so the first read fails at once.
+  cluster.onCall = (_, name) =>
+    name === 'listConversations' && ++reads === 1
+      ? Promise.reject(refusal(Code.FailedPrecondition, 'TEST_FAILURE'))
+      : undefined;
+  await tab.app.loadMoreConversations();
+  expect([reads, tab.app.conversations.value.length]).toEqual([2, 60]);
 });
 
 test('a reload of the list is repeated if loading a further page superseded it', async () => {

@@ -27,6 +27,7 @@ import { openStore, type Store } from './storage/store';
 const kNodesKey = 'parley.nodes';
 const kNodeDiscoveryInterval_ms = 1_000;
 const kFlushTimeout_ms = 1_000;
+const kPageRetryDelay_ms = 1_500;
 
 export interface RunningApp extends App {
   close(): void;
@@ -122,10 +123,13 @@ class ParleyApp implements RunningApp {
   }
 
   async loadMoreConversations(): Promise<void> {
-    await this.#account
-      .peek()
-      ?.conversations.loadMore()
-      .catch(() => undefined);
+    const account = this.#account.peek();
+    const lifetime = this.#lifetime.signal;
+    // The view asks only once for each page, so retry until the page has arrived or the user has logged out.
+    while (account && account === this.#account.peek() && !lifetime.aborted) {
+      if (await account.conversations.loadMore().catch(() => false)) return;
+      await pause(kPageRetryDelay_ms, lifetime);
+    }
   }
 
   hasUnsaved(): boolean {

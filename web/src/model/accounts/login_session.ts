@@ -48,6 +48,7 @@ export class SessionManager {
   readonly #caller: FailoverCaller;
   readonly #forget: (account: string, scope: 'read' | 'everything') => Promise<void>;
   #previousToken: string | undefined; // The token that this tab used before the current one.
+  #rejectedToken: string | undefined; // The token of the session that endRejectedSession() has last ended.
 
   constructor(
     keyValue: KeyValueStore,
@@ -99,6 +100,7 @@ export class SessionManager {
   endRejectedSession(): void {
     const { token } = this.#caller;
     if (token === undefined) return;
+    this.#rejectedToken = token;
     this.#end('Your session has ended. Please log in again.', token, {
       rejectedTokenSuffix: tokenSuffix(token),
     });
@@ -146,7 +148,12 @@ export class SessionManager {
         timeout_ms: kLogOutTimeout_ms,
       });
     } catch (error) {
-      if (!(error instanceof CallError) || error.reason !== 'SESSION_ENDED') outcome = toFailure(error);
+      // The logout has reached its goal if a node has reported that the session has ended. That report may have come
+      // in response to an earlier attempt or to another call, in which case `error` has a different reason.
+      const hasEnded =
+        error instanceof CallError &&
+        (error.reason === 'SESSION_ENDED' || (token !== undefined && token === this.#rejectedToken));
+      if (!hasEnded) outcome = toFailure(error);
     }
     const notice = outcome.ok
       ? undefined

@@ -84,8 +84,8 @@ export class ActivityPages {
     }
     // The call failed, or a lagging node answered it. Request a reload, which also fetches the new page.
     void this.refetcher.request();
-    // While the end of the list is visible, the view asks for more items again as soon as this method
-    // returns. Wait before returning, so that the view does not repeat the failed call in a tight loop.
+    // Calls of loadMore() share this promise until it settles. The pause thus keeps a user who scrolls back and
+    // forth from repeating the failed call in quick succession.
     await pause(kRetryDelay_ms, this.#context.lifetime);
   }
 

@@ -107,6 +107,8 @@ export interface EditInProgress {
   readonly text: string;
 }
 
+export const kJumpSuperseded = 'JUMP_SUPERSEDED';
+
 export interface JumpOptions {
   // True if the user chose the message in Activity, in a notification or with the "Next mention" button. The
   // message's activity item then becomes read once the message is on screen, although the jump pauses
@@ -171,7 +173,8 @@ export interface Timeline {
   loadNewer(): Promise<void>;
   jumpToNewest(): Promise<void>;
   jumpToFirstUnread(): Promise<void>; // Moves the window and the "New messages" divider to the first unseen message.
-  // Moves the window to a message of any age, and pauses reading. Call it only after the first load.
+  // Moves the window to a message of any age, and pauses reading. Call it only after the first load. Fails with
+  // the reason kJumpSuperseded if the window is moved elsewhere before the message has been loaded.
   jumpTo(id: bigint, options?: JumpOptions): Promise<Outcome>;
   // Like `jumpTo`, but goes to the first message at or after `time`. If there is no such message, it goes to
   // the last message. Returns the id of the chosen message.

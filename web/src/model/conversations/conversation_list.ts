@@ -131,8 +131,9 @@ export class Conversations {
     return this.hasMore.value && this.#known.value.size < kMaxPageSize && !this.#known.value.has(id);
   }
 
-  async loadMore(): Promise<void> {
-    if (this.#token === '') return;
+  // Loads the next page, if there is one. Returns false if the page was discarded because another load began.
+  async loadMore(): Promise<boolean> {
+    if (this.#token === '') return true;
     const load = ++this.#loads;
     const pageToken = this.#token;
     const response = await this.#context.reader.read(MessageService.method.listConversations, (stale) => ({
@@ -140,7 +141,7 @@ export class Conversations {
       pageToken,
       stale,
     }));
-    if (load !== this.#loads) return;
+    if (load !== this.#loads) return false;
     const page = this.#applyLaterEvents(response);
     const known = new Map(this.#known.peek());
     // Add only the conversations that are not listed yet. A conversation on this page may be listed already,
@@ -154,6 +155,7 @@ export class Conversations {
     this.#guard.recordPage({ position: page.position, clusterId: clusterIdOf(response.asOf) });
     this.#known.value = known;
     this.hasMore.value = this.#token !== '';
+    return true;
   }
 
   // Returns the conversations of a response, updated with the events that came after it.

@@ -21,6 +21,7 @@ export interface ExcerptContext {
 export class Excerpt {
   readonly #window;
   #generation = 0;
+  #openings = 0;
   readonly #context: ExcerptContext;
 
   constructor(context: ExcerptContext) {
@@ -34,10 +35,19 @@ export class Excerpt {
   }
 
   // Opens the excerpt around message `id`. With `mustExist`, does nothing if that message is not found.
-  async open(id: bigint, mustExist: boolean): Promise<void> {
-    const startedIn = ++this.#generation;
+  // Returns false if the pages were discarded, because the excerpt was closed or replaced while they were loading,
+  // or because cancelOpening() was called.
+  async open(id: bigint, mustExist: boolean): Promise<boolean> {
+    const [startedIn, opening] = [++this.#generation, ++this.#openings];
     const pages = await this.fetch(id);
-    if (startedIn === this.#generation && (!mustExist || pages[0].messages[0]?.id === id)) this.show(pages);
+    if (startedIn !== this.#generation || opening !== this.#openings) return false;
+    if (!mustExist || pages[0].messages[0]?.id === id) this.show(pages);
+    return true;
+  }
+
+  // Makes a running open() discard its pages. The excerpt that is shown stays open.
+  cancelOpening(): void {
+    this.#openings += 1;
   }
 
   fetch(id: bigint): Promise<PagesAround> {

@@ -11,11 +11,12 @@ import type { ActivityModel } from '../activity/activity_model';
 import { markedUnreadBy } from '../activity/read_state';
 import { kMaxPosition } from '../common/cluster_reader';
 import { threadIdOf } from '../common/message_versions';
-import { done, toEmptyOutcome, toFailure, toOutcome } from '../common/outcomes';
+import { done, failure, toFailure, toOutcome } from '../common/outcomes';
 import { stableList } from '../common/stable_list';
 import type { Peer } from '../contract/app';
 import type { Outcome } from '../contract/common';
 import {
+  kJumpSuperseded,
   kMaxShownMessages,
   type JumpOptions,
   type OpenOptions,
@@ -274,9 +275,13 @@ export class ConversationTimeline implements Timeline {
   }
 
   async jumpToFirstUnread(): Promise<void> {
-    if (this.#unreadRange === 'skipped') {
+    const lacksUnread = (): boolean => this.#options.at !== undefined && this.#unreadRange !== 'loaded';
+    if (lacksUnread()) {
       this.#unreadRange = 'wanted';
-      await this.#loader.reload();
+      if (!(await this.#loader.reload())) void this.refresh();
+      // If the unread messages have not arrived, reading must stay paused. Otherwise the loaded messages would move
+      // the read position past unread messages that were never shown.
+      if (lacksUnread()) return;
     }
     batch(() => {
       const first = this.#reading.moveDivider();
@@ -290,11 +295,16 @@ export class ConversationTimeline implements Timeline {
   async jumpTo(id: bigint, { isActivity }: JumpOptions = {}): Promise<Outcome> {
     const { mainWindow, excerpt } = this.#loaded;
     this.#reading.pauseForJump(isActivity ? id : undefined);
+    this.#loader.excerpt.cancelOpening();
     if (mainWindow.peek().covers(id)) {
       if (mainWindow.peek().find(id) || id === this.threadId) this.#loader.excerpt.close();
     } else if (!excerpt.peek()?.find(id)) {
-      const outcome = await toEmptyOutcome(this.#loader.excerpt.open(id, id !== this.threadId));
-      if (!outcome.ok) return outcome;
+      const opened = await toOutcome(
+        this.#loader.excerpt.open(id, id !== this.threadId),
+        (isCurrent) => isCurrent,
+      );
+      if (!opened.ok) return opened;
+      if (!opened.value) return failure(kJumpSuperseded, 'The jump was interrupted. Try again.');
     }
     this.#loaded.change((window) => (window.find(id) || id === this.threadId ? window.around(id) : window));
     return this.#isShown(id) ? done : notFound(kNotVisible);

@@ -149,7 +149,11 @@ export function useComposer({ timeline, room, inThread = false }: ComposerProps)
   const send = (): void => {
     if (empty || isTooLong) return;
     savedId.current = editing?.messageId;
-    if (editing) saving.run(() => messages.edit(editing.messageId, text), endTask);
+    // If the user has typed more while the edit was being saved, the edit stays open with the newer text.
+    const onSaved = (): void => {
+      if (timeline.editing.peek()?.text === text) endTask();
+    };
+    if (editing) saving.run(() => messages.edit(editing.messageId, text), onSaved);
     else sendSoon(text, sendDraft);
   };
   const editProblem = editing && savedId.current === editing.messageId ? saving.problem : undefined;

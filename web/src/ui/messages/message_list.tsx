@@ -2,7 +2,7 @@
 import { untracked, useSignalEffect } from '@preact/signals';
 import type { ComponentChild } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { ShownMessage, Timeline } from '../../model/contract/messages';
+import { kJumpSuperseded, type ShownMessage, type Timeline } from '../../model/contract/messages';
 import type { Room } from '../../model/contract/team';
 import { Avatar, useRoomTitle } from '../controls/avatar';
 import { exactNow } from '../state/clock';
@@ -194,7 +194,7 @@ function useJumps(timeline: Timeline, viewport: ListViewport): void {
     jumpTarget.value = null;
     void timeline.jumpTo(id, { isActivity: view.jumpIsActivity.peek() }).then((outcome) => {
       if (outcome.ok) viewport.go({ kind: 'message', messageId: id });
-      else view.showToast(outcome.message);
+      else if (outcome.reason !== kJumpSuperseded) view.showToast(outcome.message);
     });
   }, [id]);
 }
