@@ -93,6 +93,7 @@ struct Log::State {
   [[nodiscard]] DiskResult<void> seal();
   [[nodiscard]] DiskResult<void> write_batch(BatchKind kind);
   [[nodiscard]] DiskResult<void> write_at_end(std::string_view bytes);
+  [[nodiscard]] DiskResult<void> rename_current(SegmentFileKind kind);
   [[nodiscard]] bool batch_fits(BatchKind kind) const {
     const std::uint64_t size_bytes = current.header.size_bytes;
     return size_bytes >= end_bytes + batch.size_bytes() + reserve_bytes(kind, size_bytes);
@@ -128,6 +129,8 @@ struct Log::State {
   Segment current;                       // The segment being written; its number is 0 if there is none yet.
   std::uint64_t end_bytes = 0;           // Where the batches end in the current segment.
   std::uint64_t failed_write_bytes = 0;  // How many bytes after end_bytes a failed write may have changed.
+  SegmentFileKind current_file_kind = SegmentFileKind::complete;  // See write_at_end().
+  bool has_unsynced_rename = false;
   std::uint64_t next_batch_number = 1;
   std::uint64_t compaction_segment = 0;  // The segment that holds the newest compaction record.
   bool ends_with_seal = false;
@@ -272,9 +275,16 @@ DiskResult<void> Log::State::write_batch(BatchKind kind) {
 // parts of the batch may be on the disk. The next write is therefore padded with zeros, so that it overwrites
 // the whole range of the failed write. Just syncing again would not bring that range into a known state:
 // after a failed sync, the kernel marks the pages as clean and does not write them again.
+//
+// If the padded write fails too, its zeros may exist only in the page cache, where they would hide the
+// remains of the first write from a recovery. The segment is therefore named NUMBER.tail until the zeros are
+// synced. That name makes a recovery write the zeros again.
 DiskResult<void> Log::State::write_at_end(std::string_view bytes) {
   std::string padded;
   if (bytes.size() < failed_write_bytes) {
+    if (auto renamed = rename_current(SegmentFileKind::tail); !renamed) {
+      return renamed;
+    }
     padded = bytes;
     padded.resize(failed_write_bytes, '\0');
     bytes = padded;
@@ -283,9 +293,34 @@ DiskResult<void> Log::State::write_at_end(std::string_view bytes) {
   if (auto written = current.file->write_synced(end_bytes, bytes); !written) {
     return written;
   }
+  if (auto renamed = rename_current(SegmentFileKind::complete); !renamed) {
+    return renamed;
+  }
+  // If a power failure could undo that rename but keep a later one that replaces the segment, the folder
+  // would hold two files for one segment.
+  if (has_unsynced_rename) {
+    if (auto synced = files.sync_folder(folder); !synced) {
+      return synced;
+    }
+    has_unsynced_rename = false;
+  }
   failed_write_bytes = 0;
   ++syncs;
   return {};
+}
+
+// Gives the current segment's file the name for `kind`, unless it has that name already.
+DiskResult<void> Log::State::rename_current(SegmentFileKind kind) {
+  if (kind == current_file_kind) {
+    return {};
+  }
+  auto renamed = files.rename(folder + "/" + segment_file_name(current.header.number, current_file_kind),
+                              folder + "/" + segment_file_name(current.header.number, kind));
+  if (renamed) {
+    current_file_kind = kind;
+    has_unsynced_rename = true;
+  }
+  return renamed;
 }
 
 // Moves on to the next segment. A segment gets its first batch only once the segment after it exists, so an
@@ -296,16 +331,17 @@ DiskResult<void> Log::State::move_to_next_segment() {
   if (auto ready = allocator.ensure_created(number + 1); !ready) {
     return ready;
   }
+  return switch_to_segment(number);
+}
+
+DiskResult<void> Log::State::switch_to_segment(std::uint64_t number) {
   // Erase what a failed write has left. Recovery would report it as damage once a later segment has batches.
+  // This also gives the current segment its usual name back, under which a larger file can replace it.
   if (failed_write_bytes > 0) {
     if (auto wiped = write_at_end({}); !wiped) {
       return wiped;
     }
   }
-  return switch_to_segment(number);
-}
-
-DiskResult<void> Log::State::switch_to_segment(std::uint64_t number) {
   auto segment = allocator.take(number, segment_size_for(batch.size_bytes()));
   if (!segment) {
     return std::unexpected(segment.error());
@@ -315,7 +351,6 @@ DiskResult<void> Log::State::switch_to_segment(std::uint64_t number) {
   }
   current = std::move(*segment);
   end_bytes = kSegmentHeaderBytes;
-  failed_write_bytes = 0;
   return {};
 }
 

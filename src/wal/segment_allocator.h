@@ -18,7 +18,7 @@ namespace parley::wal {
 
 enum class SegmentFileKind : std::uint8_t {
   complete,   // NUMBER.log: a complete segment.
-  tail,       // NUMBER.tail: recovery has not finished zeroing a torn tail in this segment.
+  tail,       // NUMBER.tail: the zeros that erase an incomplete batch in this segment are not synced yet.
   temporary,  // NUMBER.tmp: a segment that is still being created.
 };
 

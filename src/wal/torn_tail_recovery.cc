@@ -20,7 +20,7 @@ constexpr std::size_t kCopyBytes = 1024 * 1024;
 struct ScannedSegment {
   Segment segment;
   std::string name;
-  // The file is named NUMBER.tail, because an earlier recovery did not finish zeroing its torn tail.
+  // The file is named NUMBER.tail, because an earlier process run did not finish zeroing its torn tail.
   bool has_tail_suffix = false;
   bool is_used = false;      // It has at least one intact batch.
   bool has_garbage = false;  // There are non-zero bytes after end_bytes.
@@ -495,8 +495,9 @@ RecoveryStatus LogRecovery::rewrite_last_batch() {
 // The segment is therefore named NUMBER.tail until the sync has succeeded. If the next recovery finds that
 // name, it writes the zeros again.
 //
-// The renames need no sync. If a power failure undoes the rename to NUMBER.tail, recovery finds what is left
-// of the torn tail again. If it undoes the rename back to NUMBER.log, recovery just writes the zeros again.
+// The renames normally need no sync. If a power failure undoes the rename to NUMBER.tail, recovery finds what
+// is left of the torn tail again. If it undoes the rename back to NUMBER.log, recovery just writes the zeros
+// again.
 RecoveryStatus LogRecovery::drop_torn_tail(ScannedSegment& scanned) {
   const std::uint64_t number = scanned.segment.header.number;
   const std::string complete_path = path(segment_file_name(number));
@@ -511,6 +512,11 @@ RecoveryStatus LogRecovery::drop_torn_tail(ScannedSegment& scanned) {
   }
   if (auto renamed = files_.rename(tail_path, complete_path); !renamed) {
     return disk_failed(renamed.error());
+  }
+  // A segment without batches may later be replaced by a larger file. If a power failure kept that file but
+  // undid this rename, the folder would hold two files for one segment.
+  if (auto synced = scanned.is_used ? DiskResult<void>() : files_.sync_folder(folder_); !synced) {
+    return disk_failed(synced.error());
   }
   scanned.name = segment_file_name(number);
   dropped_torn_tail_ = true;

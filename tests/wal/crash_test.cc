@@ -428,8 +428,8 @@ TEST(LogCrash, F_no_space_at_any_operation_is_retried) {
 }
 
 // If the first write to a segment fails, that segment is current but empty. A batch that is too large for it
-// then makes the log replace its file. If that replacement fails halfway too, a smaller batch must not be
-// written to the old file.
+// then makes the log replace its file. If that replacement fails after the rename, a later, smaller batch
+// must not be written to the old file, which is no longer in the folder.
 TEST(LogCrash, F_no_space_while_an_empty_segment_is_enlarged) {
   constexpr std::uint64_t kOperations = 30;  // More than one of these appends performs.
   for (std::uint64_t seed = 0; seed < 4 * kOperations * kOperations; ++seed) {

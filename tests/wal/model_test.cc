@@ -1,9 +1,12 @@
 // Runs seeded random sequences of operations on a log: appends, overwrites, compactions, snapshot installs
 // and seals, mixed with disk errors, full disks, restarts and power failures. After each recovery, the log is
-// compared with a simple model.
+// compared with a simple model. After an error for lack of space, the log is usually used further, with
+// operations that differ from the failed one.
 #include <gmock/gmock.h>
 
 #include <random>
+#include <utility>
+#include <vector>
 
 #include "log_model.h"
 #include "tests/support/test_environment.h"
@@ -17,7 +20,10 @@ using sim::FaultyFileSystem;
 // One random sequence of operations and faults on one log.
 class RandomLogRun {
  public:
-  explicit RandomLogRun(std::uint64_t seed) : random_(seed), disk_(seed + 1) { make_data_folder(disk_); }
+  explicit RandomLogRun(std::uint64_t seed)
+      : random_(seed), disk_(seed + 1), is_disk_often_full_(seed % 2 == 0) {
+    make_data_folder(disk_);
+  }
 
   void run_steps(int steps) {
     for (int i = 0; i < steps && !::testing::Test::HasFailure(); ++i) {
@@ -63,7 +69,8 @@ class RandomLogRun {
       return;
     }
     const Model found = content_of(opened_->log, opened_->recovered);
-    ASSERT_THAT(found, ::testing::AnyOf(acknowledged_, with_pending_step_));
+    ASSERT_THAT(found, ::testing::AnyOf(acknowledged_, ::testing::AnyOfArray(with_failed_step_)));
+    with_failed_step_.clear();
     acknowledged_ = found;
     with_pending_step_ = found;
     if (!incarnation_.is_none()) {
@@ -83,42 +90,46 @@ class RandomLogRun {
   }
 
   void step() {
-    const bool injects = one_in(15);
-    if (injects) {
+    const bool fills_disk = is_disk_often_full_ && one_in(2);
+    const bool injects = fills_disk || one_in(15);
+    if (fills_disk) {
+      // A step that moves to a new segment performs about this many disk operations.
+      disk_.inject(DiskFault::out_of_space, random_() % (one_in(2) ? 20 : 8));
+    } else if (injects) {
       const DiskFault faults[] = {DiskFault::fails, DiskFault::power_fails, DiskFault::out_of_space};
       const DiskFault fault = faults[random_() % 3];
       disk_.inject(fault, random_() % 4);
     }
-    DiskResult<void> done;
-    Log& log = opened_->log;
-    switch (random_() % 10) {
-      case 0:
-        done = log.seal();
-        break;
-      case 1:
-        done = compact(log);
-        break;
-      case 2:
-        if (one_in(4)) {
-          done = install(log);
-          break;
-        }
-        [[fallthrough]];
-      default:
-        done = append(log);
-    }
-    if (!done) {
+    const std::uint64_t syncs_before = opened_->log.sync_count();
+    const DiskResult<void> done = run_random_operation(opened_->log);
+    if (done) {
+      acknowledged_ = with_pending_step_;
+      if (opened_->log.sync_count() > syncs_before) {
+        with_failed_step_.clear();  // The new batch has overwritten the remains of the failed ones.
+      }
+    } else {
       ASSERT_TRUE(injects && disk_.has_injected()) << done.error().describe();
       ++faults_;
-      // The process exits after the error, and the machine may also lose power.
-      crash_or_kill();
-      return;
+      with_failed_step_.push_back(std::exchange(with_pending_step_, acknowledged_));
     }
-    acknowledged_ = with_pending_step_;
-    if (injects && disk_.has_injected()) {
+    // The process exits after any other error, and the machine may also lose power.
+    if (!fills_disk && injects && disk_.has_injected()) {
       crash_or_kill();
     }
     disk_.clear_faults();
+  }
+
+  DiskResult<void> run_random_operation(Log& log) {
+    switch (random_() % 10) {
+      case 0:
+        return one_in(3) ? log.start_new_segment() : log.seal();
+      case 1:
+        return compact(log);
+      case 2:
+        return one_in(4) ? install(log) : append(log);
+      default:
+        return append(log);
+    }
   }
 
   DiskResult<void> append(Log& log) {
@@ -134,7 +145,7 @@ class RandomLogRun {
         ++term_;
       }
       for (std::uint64_t more = random_() % 4; more > 0; --more, ++next) {
-        const std::size_t size = one_in(20) ? random_() % 9000 : random_() % 400;
+        const std::size_t size = one_in(is_disk_often_full_ ? 4 : 20) ? random_() % 9000 : random_() % 400;
         batch.entries.push_back(
             one_in(12) ? configuration_entry(next, term_, static_cast<std::uint32_t>(1 + next % 5))
                        : entry(next, term_, std::string(size, 'x')));
@@ -166,13 +177,25 @@ class RandomLogRun {
 
   std::mt19937_64 random_;
   FaultyFileSystem disk_;
+  const bool is_disk_often_full_;
   std::optional<Log::Opened> opened_;
   Model acknowledged_;
   Model with_pending_step_;
+  // For each step that has failed since the last successful write, the contents if that step has reached the
+  // disk nevertheless. A recovery may find any of these.
+  std::vector<Model> with_failed_step_;
   raft::Incarnation incarnation_;
   std::uint64_t term_ = 1;
   int faults_ = 0;
 };
+
+// Each of these seeds has found a bug after several failed writes in a row.
+TEST(LogModel, SeedsThatOnceFailedMatchModel) {
+  for (const std::uint64_t seed : {2'642U, 9'244U}) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    RandomLogRun(seed).run_steps(300);
+  }
+}
 
 // PARLEY_WAL_RUNS sets the number of runs, which the soak test raises. PARLEY_WAL_SEED sets the first seed.
 TEST(LogModel, RandomOperationsAndFaultsMatchModel) {
