@@ -241,6 +241,48 @@ TEST_F(ChecksumVfsTest, RewritesPagesThatAFailedSyncLost) {
             static_cast<std::int64_t>(applied.value()));
 }
 
+// Two checkpoints run without a restart of SQLite's WAL between them, and the second cannot open the checksum
+// file. The file's header then has the right salt, although the file lacks the second checkpoint's changes.
+TEST_F(ChecksumVfsTest, ChecksumsThatCouldNotBeSavedAreNotDamageAfterARestart) {
+  grow_database();
+  options_.vfs = faulty_disk_.name();
+  faulty_disk_.fail_only_paths_ending_in("-sums");
+  open();
+  {
+    SQLite::Database writer(options_.path, SQLite::OPEN_READWRITE, 0, options_.disk->vfs_name());
+    SQLite::Database reader(options_.path, SQLite::OPEN_READONLY, 0, options_.disk->vfs_name());
+    const auto change_row = [&writer](int row) {
+      writer.exec("UPDATE filler SET bytes = randomblob(3000) WHERE rowid = " + std::to_string(row));
+    };
+    change_row(1);
+    reader.exec("BEGIN; SELECT count(*) FROM filler");  // This read keeps the WAL from restarting.
+    writer.exec("PRAGMA wal_checkpoint(PASSIVE)");
+    for (int row = 2; row <= 10; ++row) {
+      change_row(row);
+    }
+    reader.exec("COMMIT");
+    faulty_disk_.fail_opens(true);
+    writer.tryExec("PRAGMA wal_checkpoint(PASSIVE)");
+    ASSERT_GT(faulty_disk_.failures(), 0U);
+    faulty_disk_.heal();
+    change_row(11);  // Restarts the WAL if the checkpoint has succeeded.
+  }
+  open();
+  EXPECT_TRUE(can_read_all());
+}
+
+// SQLite's own attempt to open the WAL could succeed a moment later, and SQLite would then use a WAL that may
+// not be durable.
+TEST_F(ChecksumVfsTest, StateIsNotOpenedIfItsWalCannotBeRewritten) {
+  apply(1);
+  machine_.reset();
+  faulty_disk_.fail_only_paths_ending_in("-wal");
+  faulty_disk_.fail_opens(true);
+  const auto opened = StateMachine::open({.path = options_.path, .vfs = faulty_disk_.name()});
+  ASSERT_FALSE(opened.has_value());
+  EXPECT_TRUE(opened.error().what.contains("cannot open " + options_.path + "-wal")) << opened.error().what;
+}
+
 TEST_F(ChecksumVfsTest, WorksWhenTheChecksumFileCannotBeCreated) {
   std::filesystem::remove(options_.path + "-sums");
   std::filesystem::create_directory(options_.path + "-sums");

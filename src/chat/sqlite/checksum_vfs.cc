@@ -65,13 +65,15 @@ struct DatabaseChecksums {
   PageChecksums frames;
   // The salt in the header of SQLite's current WAL, or zero if there is no WAL.
   std::atomic<std::uint32_t> salt = 0;
+  // The salt that the header of the checksum file may hold, or nullopt if the file has no usable header.
+  std::atomic<std::optional<std::uint32_t>> saved_salt;
   std::atomic<bool> has_new_frames = false;  // Frames were written since the last completed checkpoint.
   std::atomic<bool> is_committing = false;
   std::atomic<bool> is_checked = false;
   std::atomic<bool> clears_pages = false;
   std::atomic<bool> is_damaged = false;
   // True if an attempt to empty the checksum file has failed, so that the file may still hold checksums that
-  // were discarded.
+  // are outdated.
   std::atomic<bool> must_empty_file = false;
   // The first region of SQLite's shared-memory WAL index. It stays mapped while any connection is open.
   std::atomic<void volatile*> wal_index = nullptr;
@@ -451,7 +453,9 @@ void ChecksumVfs::State::load(const std::string& path, DatabaseChecksums& databa
   const std::string header = file ? file->read(0, kChecksumHeaderBytes) : "";
   if (wal_header.size() == kWalHeaderBytes) {
     database.salt = salt_of(wal_header);
-    if (header == checksum_file_header(database.salt) || header == checksum_file_header(database.salt - 1)) {
+    const bool has_current_salt = header == checksum_file_header(database.salt);
+    if (has_current_salt || header == checksum_file_header(database.salt - 1)) {
+      database.saved_salt = has_current_salt ? database.salt.load() : database.salt - 1;
       database.pages.load(file->read(kChecksumHeaderBytes, file->size_bytes() - kChecksumHeaderBytes));
       const std::size_t end = wal->size_bytes();
       for (std::size_t at = kWalHeaderBytes; at + kFrameBytes <= end; at += kFrameBytes) {
@@ -491,7 +495,11 @@ int ChecksumVfs::State::try_to_save(const std::string& path, DatabaseChecksums& 
     code = file->truncate_and_sync();
     database.must_empty_file = code != SQLITE_OK;
   }
-  code = code == SQLITE_OK ? file->write(0, checksum_file_header(database.salt)) : code;
+  if (code == SQLITE_OK) {
+    const std::uint32_t salt = database.salt;
+    database.saved_salt = salt;
+    code = file->write(0, checksum_file_header(salt));
+  }
   for (const PageChecksums::Block& block : blocks) {
     code = code == SQLITE_OK ? file->write(kChecksumHeaderBytes + block.offset_bytes, block.bytes) : code;
   }
@@ -499,16 +507,22 @@ int ChecksumVfs::State::try_to_save(const std::string& path, DatabaseChecksums& 
 }
 
 // Saves the changed checksums. If that fails, empties the checksum file, because having no checksums is
-// better than having wrong ones. If the file cannot even be opened, it keeps its old contents. That is safe
-// too: the file's header still holds the salt that SQLite's WAL had at the last save. load() compares this
-// salt with the current salt to find out which checksums are outdated.
+// better than having wrong ones. If the file cannot even be opened, it keeps its old contents:
+// - If its header holds an earlier salt, that is safe. Once SQLite restarts its WAL, the salt is too old for
+//   load() to accept.
+// - If its header holds the current salt, load() would accept the outdated checksums even after the restart.
+//   This function then fails, which fails the checkpoint and so prevents the restart.
 int ChecksumVfs::State::save(const std::string& path, DatabaseChecksums& database) const {
   if (try_to_save(path, database) == SQLITE_OK) {
     return SQLITE_OK;
   }
   database.pages.mark_all_dirty();
   const auto file = VfsFile::open(*real, path + std::string(kChecksumFileSuffix));
-  return file ? file->truncate_and_sync() : SQLITE_OK;
+  if (file) {
+    return file->truncate_and_sync();
+  }
+  database.must_empty_file = true;
+  return database.saved_salt.load() == database.salt.load() ? SQLITE_CANTOPEN : SQLITE_OK;
 }
 
 ChecksumVfs::ChecksumVfs(const std::string& vfs_name) : state_(std::make_unique<State>(vfs_name)) {}

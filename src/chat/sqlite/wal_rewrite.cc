@@ -24,10 +24,13 @@ void throw_if_failed(int code, const std::string& operation, const std::string& 
 void rewrite_wal(const StateOptions& options) {
   sqlite3_vfs* const vfs = sqlite3_vfs_find(options.vfs.empty() ? nullptr : options.vfs.c_str());
   const std::string path = options.path + "-wal";
-  const auto file = vfs == nullptr ? nullptr : VfsFile::open(*vfs, path);
-  if (!file) {
-    return;  // Either there is no WAL, or SQLite will report why it cannot be opened.
+  if (vfs == nullptr || !VfsFile::exists(*vfs, path)) {
+    return;
   }
+  // Do not leave it to SQLite to report a failure. The cause may be gone by the time that SQLite opens the
+  // WAL.
+  const auto file = VfsFile::open(*vfs, path);
+  throw_if_failed(file ? SQLITE_OK : SQLITE_CANTOPEN, "open", path);
   const std::size_t size_bytes = file->size_bytes();
   for (std::size_t at = 0; at < size_bytes; at += kChunkBytes) {
     const std::string chunk = file->read(at, kChunkBytes);
