@@ -255,7 +255,7 @@ class Membership(ProgramTest):
         self.assert_refuses_to_start(machines, "but its log is missing")
         self.assert_refuses_to_start(machines, "or its log is missing", "--recover-alone")
         (data / "restoring").mkdir()
-        self.assert_refuses_to_start(machines, "did not finish; run --restore again")
+        self.assert_refuses_to_start(machines, "did not finish; run parleyd with --set-aside, and then")
         (data / "restoring").rmdir()
         temporary_segment = data / "log" / f"{1:020}.tmp"
         temporary_segment.touch()

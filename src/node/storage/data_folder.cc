@@ -260,6 +260,11 @@ wal::DiskResult<void> wipe_data_folder(wal::FileSystem& files, const std::string
   if (!lock) {
     return std::unexpected(lock.error());
   }
+  // The marker must be durable before anything is deleted. The process that wrote it may have failed to sync
+  // it.
+  if (auto synced = files.sync_folder(path); !synced) {
+    return synced;
+  }
   for (const std::string& folder : {log, path}) {
     const auto names = files.list(folder);
     if (!names) {
@@ -312,8 +317,12 @@ std::optional<std::string> check_marker_files(wal::FileSystem& files, const std:
         path);
   }
   if (has(kRestoringFolder) && is_log_missing(files, path)) {
-    return fmt::format("a restore into {} did not finish; run --restore again, or abandon it with --reset",
-                       path);
+    // A restore refuses a folder that has a state. That state may also be the only copy of a chat that has
+    // run since the restore, so do not suggest --reset for it.
+    return fmt::format("a restore into {} did not finish; {}", path,
+                       std::ranges::any_of(names, is_state_or_companion_file)
+                           ? "run parleyd with --set-aside, and then run --restore again"
+                           : "run --restore again, or abandon it with --reset");
   }
   return std::nullopt;
 }
@@ -351,6 +360,11 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
   }
   limit_sqlite_wal(files, path, state);
   const auto names = files.list(path);
+  // Without the listing, the marker files would be overlooked. Other errors, such as a missing permission,
+  // also make Log::open() fail, whose error leads to a more helpful message.
+  if (!names && (names.error().is_transient() || names.error().errno_value == EIO)) {
+    return std::unexpected(names.error().describe());
+  }
   if (auto refused = names ? check_marker_files(files, path, *names) : std::nullopt) {
     return std::unexpected(*std::move(refused));
   }
