@@ -114,7 +114,7 @@ test('a jump to the first unread message does not resume reading if the unread m
   const timeline = await chat.open({ at: ids[290]! });
   chat.cluster.onCall = (_, name) =>
     name === 'listMessages' ? Promise.reject(new TypeError('fetch failed')) : undefined;
-  await timeline.jumpToFirstUnread();
+  expect(await timeline.jumpToFirstUnread()).toBe(false);
   expect(timeline.isReadingPaused.value).toBe(true);
 
   chat.cluster.onCall = undefined;

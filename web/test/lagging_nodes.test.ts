@@ -228,7 +228,7 @@ test('a further page of conversations is requested again after a failure', async
     name === 'listConversations' && ++reads === 1
       ? Promise.reject(refusal(Code.FailedPrecondition, 'TEST_FAILURE'))
       : undefined;
-  await tab.app.loadMoreConversations();
+  await Promise.all([tab.app.loadMoreConversations(), tab.app.loadMoreConversations()]);
   expect([reads, tab.app.conversations.value.length]).toEqual([2, 60]);
 });
 

@@ -53,6 +53,7 @@ class ParleyApp implements RunningApp {
   readonly #caller: FailoverCaller;
   readonly #sessionManager: SessionManager;
   readonly #account = signal<AccountModel | undefined>(undefined);
+  #loadingMoreConversations: Promise<void> | undefined;
   readonly #lifetime = new AbortController();
   readonly #stops: (() => void)[] = [];
   readonly #store: Promise<Store>;
@@ -122,12 +123,20 @@ class ParleyApp implements RunningApp {
     for (const stop of this.#stops) stop();
   }
 
-  async loadMoreConversations(): Promise<void> {
-    const account = this.#account.peek();
+  // Calls that overlap share one load. Two loads at once would discard each other's responses.
+  loadMoreConversations(): Promise<void> {
+    return (this.#loadingMoreConversations ??= this.#loadNextConversationPage().finally(() => {
+      this.#loadingMoreConversations = undefined;
+    }));
+  }
+
+  // The view does not ask again while the end of the list stays visible. So retry until the page has arrived or the
+  // user has logged out.
+  async #loadNextConversationPage(): Promise<void> {
     const lifetime = this.#lifetime.signal;
-    // The view asks only once for each page, so retry until the page has arrived or the user has logged out.
-    while (account && account === this.#account.peek() && !lifetime.aborted) {
-      if (await account.conversations.loadMore().catch(() => false)) return;
+    while (!lifetime.aborted) {
+      const conversations = this.#account.peek()?.conversations;
+      if (!conversations || (await conversations.loadMore().catch(() => false))) return;
       await pause(kPageRetryDelay_ms, lifetime);
     }
   }

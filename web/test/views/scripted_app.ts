@@ -176,9 +176,9 @@ export class ScriptedTimeline implements Timeline {
     this.messages.value = this.messages.value.filter((message) => !keys.includes(message.key));
     return Promise.resolve(ok);
   }
-  jumpToFirstUnread(): Promise<void> {
+  jumpToFirstUnread(): Promise<boolean> {
     this.firstUnreadKey.value = [...this.unseen.value.shown][0] ?? null;
-    return Promise.resolve();
+    return Promise.resolve(true);
   }
   markSeen(ids: readonly bigint[]): void {
     this.seenIds.push(...ids);

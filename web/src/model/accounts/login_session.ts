@@ -48,7 +48,7 @@ export class SessionManager {
   readonly #caller: FailoverCaller;
   readonly #forget: (account: string, scope: 'read' | 'everything') => Promise<void>;
   #previousToken: string | undefined; // The token that this tab used before the current one.
-  #rejectedToken: string | undefined; // The token of the session that endRejectedSession() has last ended.
+  #rejectedToken: string | undefined; // The most recent token that a node has rejected.
 
   constructor(
     keyValue: KeyValueStore,

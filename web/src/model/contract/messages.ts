@@ -172,7 +172,9 @@ export interface Timeline {
   loadOlder(): Promise<void>;
   loadNewer(): Promise<void>;
   jumpToNewest(): Promise<void>;
-  jumpToFirstUnread(): Promise<void>; // Moves the window and the "New messages" divider to the first unseen message.
+  // Moves the window and the "New messages" divider to the first unseen message. Returns false, and changes nothing,
+  // if the unread messages could not be loaded.
+  jumpToFirstUnread(): Promise<boolean>;
   // Moves the window to a message of any age, and pauses reading. Call it only after the first load. Fails with
   // the reason kJumpSuperseded if the window is moved elsewhere before the message has been loaded.
   jumpTo(id: bigint, options?: JumpOptions): Promise<Outcome>;

@@ -274,14 +274,14 @@ export class ConversationTimeline implements Timeline {
     return Promise.resolve();
   }
 
-  async jumpToFirstUnread(): Promise<void> {
+  async jumpToFirstUnread(): Promise<boolean> {
     const lacksUnread = (): boolean => this.#options.at !== undefined && this.#unreadRange !== 'loaded';
     if (lacksUnread()) {
       this.#unreadRange = 'wanted';
       if (!(await this.#loader.reload())) void this.refresh();
       // If the unread messages have not arrived, reading must stay paused. Otherwise the loaded messages would move
       // the read position past unread messages that were never shown.
-      if (lacksUnread()) return;
+      if (lacksUnread()) return false;
     }
     batch(() => {
       const first = this.#reading.moveDivider();
@@ -290,6 +290,7 @@ export class ConversationTimeline implements Timeline {
       this.#loaded.change((window) => window.around(first.id));
       this.#reading.resume();
     });
+    return true;
   }
 
   async jumpTo(id: bigint, { isActivity }: JumpOptions = {}): Promise<Outcome> {

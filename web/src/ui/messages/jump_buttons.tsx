@@ -82,8 +82,10 @@ export function JumpButtons({ timeline, viewport }: JumpProps) {
     timeline.messages.value.find(({ mine }) => !mine)?.unread === false;
   const go = (kind: 'newest' | 'first_unread') => (event: Parameters<typeof keepFocus>[0]) => {
     keepFocus(event);
-    const moved = kind === 'newest' ? timeline.jumpToNewest() : timeline.jumpToFirstUnread();
-    void moved.then(() => viewport.go({ kind }));
+    const moved = kind === 'newest' ? timeline.jumpToNewest().then(() => true) : timeline.jumpToFirstUnread();
+    void moved.then((hasMoved) => {
+      if (hasMoved) viewport.go({ kind });
+    });
   };
   return (
     <>
