@@ -230,10 +230,11 @@ class BackupWriter {
   // before the object is repaired. Otherwise a backup that fails after the repair would leave no trace of the
   // damage.
   Result<void> on_damage_found() {
-    if (is_full_check_ || has_requested_full_check_.exchange(true)) {
+    if (is_full_check_ || has_requested_full_check_) {
       return {};
     }
-    return repository_.request_full_check();
+    // Several threads may get here at the same time, which does no harm.
+    return repository_.request_full_check().transform([this] { has_requested_full_check_ = true; });
   }
 
   // After a full check, clears the request for it, but only if no damaged object remains. If the request were

@@ -270,8 +270,9 @@ Result<void> Repository::confirm_descriptor() const {
   }
   if (encode_descriptor(*stored) != encode_descriptor(codec_.descriptor())) {
     return fail(
-        fmt::format("{}/{} was replaced during the backup, probably because another chat began to use "
-                    "this location at the same time; the next backup uses the new repository",
+        fmt::format("{}/{} was replaced during the backup, probably because another chat began to use this "
+                    "location at the same time; chats can share a location only if they have the same "
+                    "backup-key-file, or none",
                     store_->location(), kDescriptorName));
   }
   return {};

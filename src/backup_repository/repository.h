@@ -72,8 +72,8 @@ class Repository {
   [[nodiscard]] Result<std::vector<ObjectId>> read_index(const ObjectId& id) const;
 
   // Fails if the store now holds the descriptor of a different repository. That happens when two chats create
-  // a repository in the same location at the same time. Backups with the overwritten descriptor would be
-  // unreadable.
+  // a repository in the same location at the same time. A backup that was written with the replaced
+  // descriptor could not be read.
   [[nodiscard]] Result<void> confirm_descriptor() const;
 
   // After writing, each of these two methods reads the object back and compares it with what was written.

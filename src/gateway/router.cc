@@ -139,8 +139,8 @@ base::Error still_starting() {
   return base::refused(base::Code::unavailable, "STARTING", "This node is starting; try another node.");
 }
 
-// Returns the deadline that results if the timeout in the request's headers begins now. Returns nullopt if
-// the request has no timeout, or is not a valid API call.
+// Returns the current time plus the timeout in the request's headers. Returns nullopt if the request has no
+// timeout, or is not a valid API call.
 std::optional<node::Deadline> requested_deadline(const Request& request) {
   const RpcMethod* const rpc_method = find_rpc_method(request.path);
   const auto dialect = rpc_method != nullptr ? Dialect::detect(request, rpc_method->kind) : std::nullopt;

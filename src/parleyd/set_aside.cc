@@ -139,10 +139,9 @@ std::expected<std::filesystem::path, std::string> move_aside(wal::FileSystem& fi
   // second attempt would put the rest of the data into a third folder.
   if (const auto reversed = move_back(files, aside, std::span(entries).first(moved_count)); !reversed) {
     message += fmt::format(
-        ". Part of the data is in that folder and could not be moved back ({}); move it back to {} before "
-        "you "
-        "start the node or try again",
-        reversed.error().describe(), data_folder.string());
+        ". Some data is still in {} and could not be moved back ({}). Move that data to {} "
+        "before you start the node or try again",
+        aside.string(), reversed.error().describe(), data_folder.string());
   }
   return std::unexpected(std::move(message));
 }

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <array>
 #include <ctime>
 #include <filesystem>
 #include <future>
@@ -161,6 +162,9 @@ base::Result<Machine> inspect_machine(const Request& request) {
   machine.uses_systemd = request.may_use_systemd && paths.settings_file == kPackagedSettingsFile &&
                          path_exists("/run/systemd/system");
   machine.has_data = holds_node_data(paths.data);
+  machine.has_markers =
+      std::ranges::any_of(std::array{"/removed", "/joins", "/begin-anew", "/restoring"},
+                          [&paths](const char* name) { return path_exists(paths.data + name); });
   machine.was_removed = path_exists(paths.data + "/removed");
   machine.service_user = choose_service_user(machine);
   machine.recorded_members = base::read_membership_record(base::membership_record_path(paths.tls))

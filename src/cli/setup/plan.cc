@@ -32,9 +32,9 @@ bool is_hidden_from_service(const std::string& path) {
 // defaults do not apply to a machine that is set up already and keeps its data. Otherwise, running setup
 // again would re-enable features that the operator has turned off.
 //
-// A joining machine also receives the cluster's shared settings from the inviting node. They fill in what the
-// machine's own file does not set. They override that file for `advertise-http`, and for every shared setting
-// if the machine starts over.
+// A joining machine also receives the cluster's shared settings. The machine's own file takes precedence over
+// them, with two exceptions: the cluster's `advertise-http` always wins, and with --start-over all shared
+// settings win.
 class SettingsPlanner {
  public:
   SettingsPlanner(const Request& request, const Machine& machine, Plan& plan)

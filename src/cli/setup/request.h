@@ -96,6 +96,9 @@ struct Machine {
   SettingValues files;
 
   bool has_data = false;
+  // The data folder holds a marker file or a restore's staging folder. Either can keep a new node from
+  // starting.
+  bool has_markers = false;
   bool was_removed = false;  // The data belongs to a node that its cluster has removed.
   // The number of cluster members in this machine's membership record (base/membership_record.h). Zero if the
   // machine has no such record.

@@ -34,7 +34,7 @@ struct GatewayLimits {
   // The time that a client has to read a whole response, or the rest of a stream that has ended. Downloads
   // are exempt.
   std::chrono::milliseconds response_timeout{60'000};
-  // How long after its deadline the gateway itself fails a unary call that the service has not answered.
+  // If the service has not answered a unary call this long after the call's deadline, the gateway fails it.
   std::chrono::milliseconds overdue_call_grace{5'000};
   // When a stream is ended because its client reads too slowly, the client has this long to read the error.
   std::chrono::milliseconds cut_off_grace{5'000};

@@ -22,7 +22,7 @@ namespace parley::gateway {
 
 class OverdueCalls : public std::enable_shared_from_this<OverdueCalls> {
  public:
-  // A call is overdue once its deadline has passed by `grace`. `loop` must outlive all calls of add().
+  // A call is overdue once its deadline has passed by `grace`. The calls must run on `loop`.
   OverdueCalls(EventLoop& loop, std::chrono::milliseconds grace) : loop_(loop), grace_(grace) {}
 
   // Begins to check `call`, without keeping it alive. A finished call is forgotten automatically. As in the

@@ -33,10 +33,10 @@ bool is_temporary_failure(const outbound::Result& response) {
 }
 
 // Returns the time to wait before a failed download is tried again. A Retry-After header can extend it.
-std::chrono::seconds download_retry_delay(const outbound::Result& response) {
+std::chrono::seconds download_retry_delay(const outbound::Response& response) {
   constexpr std::int64_t kMinDelay_s = 1;
   constexpr std::int64_t kMaxDelay_s = 120;
-  const std::string header(response ? response->header("retry-after").value_or("") : "");
+  const std::string header(response.header("retry-after").value_or(""));
   return std::chrono::seconds(
       std::clamp(outbound::parse_retry_after(header, std::time(nullptr)), kMinDelay_s, kMaxDelay_s));
 }
@@ -133,7 +133,10 @@ Result<std::optional<std::string>> FileCopier::download(const File& file) {
   }
   outbound::Result response = sender_.send(request, {});
   for (int attempt = 1; attempt < kAttempts && is_temporary_failure(response); ++attempt) {
-    std::this_thread::sleep_for(download_retry_delay(response));
+    // Pause only if Slack has responded. Without a network, pauses for every file would add up to hours.
+    if (response) {
+      std::this_thread::sleep_for(download_retry_delay(*response));
+    }
     response = sender_.send(request, {});
   }
   if (!response && response.error().kind == outbound::FailureKind::address_refused) {

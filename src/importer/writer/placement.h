@@ -34,8 +34,8 @@ class Placement {
   // part is then the last of parts(). `first_new` is the first message that is not imported yet.
   [[nodiscard]] Status lock_for(const Message& first_new);
   // Creates the conversation for a source conversation that has no messages. If the destination already has
-  // a conversation with the same name or the same accounts, that one is used if the import may take it over.
-  // Otherwise nothing is created.
+  // a conversation with the same name or accounts, nothing is created. The import then uses the existing
+  // conversation if can_be_taken_over() allows that.
   [[nodiscard]] Status create_empty();
 
   [[nodiscard]] const std::vector<Part>& parts() const { return parts_; }

@@ -117,7 +117,8 @@ void SnapshotInstaller::try_install_replacement() {
     clean_up(DeleteStateFile{replacement_->state_file});
   } else if (ports_.compact(log_start)) {
     if (is_uncompacted) {
-      // The replacement contains entry 1, even if the unusable state could not apply that entry.
+      // The Raft core compacts only applied entries, so report entry 1 as applied, even if the unusable state
+      // could not apply it. That is correct, because the replacement state contains entry 1.
       log_.on_applied(std::max(kFirstEntry, raft::Index(progress_.applied.load(std::memory_order_acquire))));
       log_.on_compacted(log_start);
     }

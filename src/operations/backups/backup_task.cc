@@ -184,7 +184,7 @@ class BackupTask::Scheduler {
     const std::int64_t now_unix_s = cluster_.now_unix_s();
     const bool is_due = next_attempt_unix_s(record, interval_s(), now_unix_s) <= now_unix_s ||
                         has_location_changed(record, status.self);
-    // If no backup is due, another node has made it, so this node no longer waits for anything.
+    // If no backup is due any more, another node has made it, so stop reporting a wait for the upgrade.
     is_waiting_for_upgrade_ = is_waiting_for_upgrade_ && is_due;
     if (!is_due || !is_fit_for_backup(status) || !RestoreGuard(cluster_).may_act()) {
       watched_version_.reset();
