@@ -130,7 +130,7 @@ struct Log::State {
   std::uint64_t end_bytes = 0;           // Where the batches end in the current segment.
   std::uint64_t failed_write_bytes = 0;  // How many bytes after end_bytes a failed write may have changed.
   SegmentFileKind current_file_kind = SegmentFileKind::complete;  // See write_at_end().
-  bool has_unsynced_rename = false;
+  bool has_unsynced_rename = false;  // The folder was not synced after the last rename.
   std::uint64_t next_batch_number = 1;
   std::uint64_t compaction_segment = 0;  // The segment that holds the newest compaction record.
   bool ends_with_seal = false;
@@ -296,8 +296,9 @@ DiskResult<void> Log::State::write_at_end(std::string_view bytes) {
   if (auto renamed = rename_current(SegmentFileKind::complete); !renamed) {
     return renamed;
   }
-  // If a power failure could undo that rename but keep a later one that replaces the segment, the folder
-  // would hold two files for one segment.
+  // Make the rename back to NUMBER.log durable. An empty segment may later be replaced by a larger file. If a
+  // power failure kept that file but undid this rename, both NUMBER.tail and NUMBER.log would exist, and
+  // recovery would report damage.
   if (has_unsynced_rename) {
     if (auto synced = files.sync_folder(folder); !synced) {
       return synced;
@@ -336,7 +337,8 @@ DiskResult<void> Log::State::move_to_next_segment() {
 
 DiskResult<void> Log::State::switch_to_segment(std::uint64_t number) {
   // Erase what a failed write has left. Recovery would report it as damage once a later segment has batches.
-  // This also gives the current segment its usual name back, under which a larger file can replace it.
+  // The erasure also renames NUMBER.tail back to NUMBER.log. That must happen before take(), which may
+  // replace NUMBER.log with a larger file.
   if (failed_write_bytes > 0) {
     if (auto wiped = write_at_end({}); !wiped) {
       return wiped;

@@ -495,9 +495,9 @@ RecoveryStatus LogRecovery::rewrite_last_batch() {
 // The segment is therefore named NUMBER.tail until the sync has succeeded. If the next recovery finds that
 // name, it writes the zeros again.
 //
-// The renames normally need no sync. If a power failure undoes the rename to NUMBER.tail, recovery finds what
-// is left of the torn tail again. If it undoes the rename back to NUMBER.log, recovery just writes the zeros
-// again.
+// The renames need no sync, unless the segment has no batches (see below). If a power failure undoes the
+// rename to NUMBER.tail, recovery finds what is left of the torn tail again. If it undoes the rename back to
+// NUMBER.log, recovery just writes the zeros again.
 RecoveryStatus LogRecovery::drop_torn_tail(ScannedSegment& scanned) {
   const std::uint64_t number = scanned.segment.header.number;
   const std::string complete_path = path(segment_file_name(number));

@@ -65,7 +65,8 @@ struct DatabaseChecksums {
   PageChecksums frames;
   // The salt in the header of SQLite's current WAL, or zero if there is no WAL.
   std::atomic<std::uint32_t> salt = 0;
-  // The salt that the header of the checksum file may hold, or nullopt if the file has no usable header.
+  // The salt that was last loaded from the checksum file's header or written to it, even if that write
+  // failed.
   std::atomic<std::optional<std::uint32_t>> saved_salt;
   std::atomic<bool> has_new_frames = false;  // Frames were written since the last completed checkpoint.
   std::atomic<bool> is_committing = false;

@@ -27,8 +27,8 @@ void rewrite_wal(const StateOptions& options) {
   if (vfs == nullptr || !VfsFile::exists(*vfs, path)) {
     return;
   }
-  // Do not leave it to SQLite to report a failure. The cause may be gone by the time that SQLite opens the
-  // WAL.
+  // Fail here if the WAL cannot be opened. SQLite's own attempt might succeed a moment later, and SQLite
+  // would then use a WAL that was not rewritten and may not be durable.
   const auto file = VfsFile::open(*vfs, path);
   throw_if_failed(file ? SQLITE_OK : SQLITE_CANTOPEN, "open", path);
   const std::size_t size_bytes = file->size_bytes();

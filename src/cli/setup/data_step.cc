@@ -170,7 +170,7 @@ base::Result<Plan> plan_data_and_ca(const Request& request, const Machine& machi
   if (has_ca && !can_keep_ca && !request.starts_over) {
     return conflict(request, fmt::format("the CA in {} is limited to another domain", machine.paths.tls));
   }
-  plan.sets_data_aside = request.starts_over && (machine.has_data || machine.has_markers);
+  plan.sets_data_aside = request.starts_over && (machine.has_data || machine.has_leftovers);
   plan.sets_ca_aside = has_ca && !can_keep_ca;
   plan.needs_ca = !has_ca || !can_keep_ca;
   return plan;

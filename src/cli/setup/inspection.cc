@@ -32,6 +32,18 @@ tls::Result<tls::CertificateAuthority> load_current_ca(const std::string& folder
 
 bool path_exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
+// Returns true if the folder holds files of an earlier node that can exist without a log and a state: marker
+// files, uploaded files, the search index, and parts or renamed copies of a state.
+bool holds_leftovers(const std::string& data) {
+  constexpr std::array kPrefixes = {"removed", "joins",     "begin-anew", "restoring",
+                                    "blobs",   "search.db", "state"};
+  std::error_code ignored;
+  return std::ranges::any_of(std::filesystem::directory_iterator(data, ignored), [&](const auto& entry) {
+    const std::string name = entry.path().filename();
+    return std::ranges::any_of(kPrefixes, [&name](const char* prefix) { return name.starts_with(prefix); });
+  });
+}
+
 // Returns true if the folder holds a node's data. Being non-empty is not enough, because a folder whose data
 // was set aside keeps its empty subfolders and a lock file.
 bool holds_node_data(const std::string& data) {
@@ -162,9 +174,7 @@ base::Result<Machine> inspect_machine(const Request& request) {
   machine.uses_systemd = request.may_use_systemd && paths.settings_file == kPackagedSettingsFile &&
                          path_exists("/run/systemd/system");
   machine.has_data = holds_node_data(paths.data);
-  machine.has_markers =
-      std::ranges::any_of(std::array{"/removed", "/joins", "/begin-anew", "/restoring"},
-                          [&paths](const char* name) { return path_exists(paths.data + name); });
+  machine.has_leftovers = holds_leftovers(paths.data);
   machine.was_removed = path_exists(paths.data + "/removed");
   machine.service_user = choose_service_user(machine);
   machine.recorded_members = base::read_membership_record(base::membership_record_path(paths.tls))

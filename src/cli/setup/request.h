@@ -96,9 +96,8 @@ struct Machine {
   SettingValues files;
 
   bool has_data = false;
-  // The data folder holds a marker file or a restore's staging folder. Either can keep a new node from
-  // starting.
-  bool has_markers = false;
+  // The data folder holds other files of an earlier node, such as marker files or uploaded files.
+  bool has_leftovers = false;
   bool was_removed = false;  // The data belongs to a node that its cluster has removed.
   // The number of cluster members in this machine's membership record (base/membership_record.h). Zero if the
   // machine has no such record.

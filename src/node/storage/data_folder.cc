@@ -4,6 +4,8 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <array>
+#include <cerrno>
 #include <utility>
 
 #include "chat/model/change_journal.h"
@@ -317,14 +319,40 @@ std::optional<std::string> check_marker_files(wal::FileSystem& files, const std:
         path);
   }
   if (has(kRestoringFolder) && is_log_missing(files, path)) {
-    // A restore refuses a folder that has a state. That state may also be the only copy of a chat that has
-    // run since the restore, so do not suggest --reset for it.
+    // --restore refuses a folder that contains a state file, so that file must be moved first. Do not suggest
+    // --reset then: the staging folder may be old, and the state may be the only copy of the chat.
     return fmt::format("a restore into {} did not finish; {}", path,
                        std::ranges::any_of(names, is_state_or_companion_file)
                            ? "run parleyd with --set-aside, and then run --restore again"
                            : "run --restore again, or abandon it with --reset");
   }
   return std::nullopt;
+}
+
+// Follows the instructions that an earlier process run has left in marker files. Returns the value for
+// DataFolder::must_join, or the reason why the node must not start.
+std::expected<bool, std::string> act_on_marker_files(wal::FileSystem& files, const std::string& path,
+                                                     PendingWipe pending_wipe) {
+  const auto names = files.list(path);
+  if (!names) {
+    // These errors make Log::open() fail too, and its error leads to a more helpful message.
+    if (std::ranges::contains(std::array{EACCES, EPERM, ENOTDIR}, names.error().errno_value)) {
+      return false;
+    }
+    return std::unexpected(names.error().describe());
+  }
+  if (auto refused = check_marker_files(files, path, *names)) {
+    return std::unexpected(*std::move(refused));
+  }
+  if (pending_wipe == PendingWipe::postpone || !std::ranges::contains(*names, kWipeMarkerFile)) {
+    return std::ranges::contains(*names, kJoinMarkerFile);
+  }
+  spdlog::warn("{} has lost log entries that the other nodes have; emptying it so that this node can rejoin",
+               path);
+  if (auto emptied = wipe_data_folder(files, path); !emptied) {
+    return std::unexpected(describe_folder_error(path, emptied.error()));
+  }
+  return true;
 }
 
 void limit_sqlite_wal(wal::FileSystem& files, const std::string& path, chat::StateOptions& state) {
@@ -359,31 +387,16 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
     return std::unexpected(describe_folder_error(path, made.error()));
   }
   limit_sqlite_wal(files, path, state);
-  const auto names = files.list(path);
-  // Without the listing, the marker files would be overlooked. Other errors, such as a missing permission,
-  // also make Log::open() fail, whose error leads to a more helpful message.
-  if (!names && (names.error().is_transient() || names.error().errno_value == EIO)) {
-    return std::unexpected(names.error().describe());
-  }
-  if (auto refused = names ? check_marker_files(files, path, *names) : std::nullopt) {
-    return std::unexpected(*std::move(refused));
-  }
-  bool has_join_marker = names && std::ranges::find(*names, kJoinMarkerFile) != names->end();
-  if (policy.pending_wipe == PendingWipe::perform && names &&
-      std::ranges::find(*names, kWipeMarkerFile) != names->end()) {
-    has_join_marker = true;
-    spdlog::warn(
-        "{} has lost log entries that the other nodes have; emptying it so that this node can rejoin", path);
-    if (auto emptied = wipe_data_folder(files, path); !emptied) {
-      return std::unexpected(describe_folder_error(path, emptied.error()));
-    }
+  const auto must_join = act_on_marker_files(files, path, policy.pending_wipe);
+  if (!must_join) {
+    return std::unexpected(must_join.error());
   }
   auto opened = wal::Log::open(files, path + "/log", log_options);
   if (!opened) {
     return std::unexpected(describe_log_error(path, opened.error()));
   }
   DataFolder folder{
-      .log = std::move(opened->log), .recovered = std::move(opened->recovered), .must_join = has_join_marker};
+      .log = std::move(opened->log), .recovered = std::move(opened->recovered), .must_join = *must_join};
   auto bootstrap = read_bootstrap_record(folder.log, folder.recovered.log);
   if (!bootstrap) {
     return std::unexpected(bootstrap.error());
@@ -400,7 +413,7 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
     spdlog::warn("{}", *loopback_warning);
   }
   if (folder.recovered.log.last.is_none()) {
-    const LostLog action = has_join_marker ? LostLog::set_state_aside : policy.lost_log;
+    const LostLog action = folder.must_join ? LostLog::set_state_aside : policy.lost_log;
     if (auto done = handle_lost_log(files, path, state, action); !done) {
       return std::unexpected(done.error());
     }
