@@ -242,7 +242,8 @@ TEST_F(ChecksumVfsTest, RewritesPagesThatAFailedSyncLost) {
 }
 
 // Two checkpoints run without a restart of SQLite's WAL between them, and the second cannot open the checksum
-// file. The file's header then has the right salt, although the file lacks the second checkpoint's changes.
+// file. The file's header then holds the current salt of SQLite's WAL, which marks the checksums as valid,
+// although the file lacks the second checkpoint's changes.
 TEST_F(ChecksumVfsTest, ChecksumsThatCouldNotBeSavedAreNotDamageAfterARestart) {
   grow_database();
   options_.vfs = faulty_disk_.name();

@@ -93,7 +93,7 @@ class RandomLogRun {
     const bool fills_disk = is_disk_often_full_ && one_in(2);
     const bool injects = fills_disk || one_in(15);
     if (fills_disk) {
-      // A step that moves to a new segment performs about this many disk operations.
+      // Fail one of the step's first 8 or 20 disk operations. Creating a segment takes many.
       disk_.inject(DiskFault::out_of_space, random_() % (one_in(2) ? 20 : 8));
     } else if (injects) {
       const DiskFault faults[] = {DiskFault::fails, DiskFault::power_fails, DiskFault::out_of_space};

@@ -13,8 +13,8 @@ constexpr std::size_t kMinEntriesForCleanUp = 64;
 }  // namespace
 
 void OverdueCalls::add(const std::shared_ptr<UnaryCall>& call, node::Deadline deadline) {
-  // Cleaning up whenever the list has doubled takes constant time per call, and keeps the list's size
-  // proportional to the number of calls in progress.
+  // Remove the finished calls whenever `entries_` has doubled. That takes amortized constant time per call,
+  // and keeps `entries_` proportional to the number of calls in progress.
   if (entries_.size() >= std::max(2 * size_after_clean_up_, kMinEntriesForCleanUp)) {
     forget_finished_calls();
   }

@@ -25,8 +25,8 @@ class OverdueCalls : public std::enable_shared_from_this<OverdueCalls> {
   // A call is overdue once its deadline has passed by `grace`. The calls must run on `loop`.
   OverdueCalls(EventLoop& loop, std::chrono::milliseconds grace) : loop_(loop), grace_(grace) {}
 
-  // Begins to check `call`, without keeping it alive. A finished call is forgotten automatically. As in the
-  // service, the deadline is at most base::kMaxDeadline_ms from now.
+  // Adds `call` to the calls that the timer checks, without keeping it alive. The caller need not remove a
+  // finished call. `deadline` is capped at base::kMaxDeadline_ms from now, which is the API's limit.
   void add(const std::shared_ptr<UnaryCall>& call, node::Deadline deadline);
 
  private:

@@ -335,7 +335,8 @@ std::expected<bool, std::string> act_on_marker_files(wal::FileSystem& files, con
                                                      PendingWipe pending_wipe) {
   const auto names = files.list(path);
   if (!names) {
-    // These errors make Log::open() fail too, and its error leads to a more helpful message.
+    // Do not report these errors here. The caller's Log::open() fails with the same error next, and
+    // describe_log_error() then tells the operator what to check.
     if (std::ranges::contains(std::array{EACCES, EPERM, ENOTDIR}, names.error().errno_value)) {
       return false;
     }
