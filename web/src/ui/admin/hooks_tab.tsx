@@ -106,8 +106,9 @@ function HookDetails(props: HookProps) {
     <div class="section entry-actions">
       {hook.url !== '' && (
         <p>
-          Calls <span class="mono">{hook.url}</span>
-          {hook.mentionsOnly && ', only for messages for the bot'}
+          This hook calls <span class="mono">{hook.url}</span>
+          {hook.mentionsOnly &&
+            ' only for direct messages to the bot, and for messages that mention or quote the bot'}
         </p>
       )}
       {!hook.enabled && hook.url !== '' && (

@@ -81,7 +81,7 @@ interface RoomSelectProps {
 }
 
 // Offers the rooms to which the admin can add a bot. This component gets its styles only inside an element of
-// the class "invite".
+// the class "inline-form".
 export function RoomSelect({ label, noRoomText, excluded = [], chosen, choose }: RoomSelectProps) {
   const { rooms } = useTeam();
   const all = useQuery(() => rooms.browse(), []);
@@ -127,7 +127,7 @@ export function DeliveryList({ title, load }: DeliveryListProps) {
       <PagedList
         loadPage={load}
         deps={[refreshes]}
-        emptyText="None since the servers last started."
+        emptyText="Nothing to show. Each server keeps these entries only until it restarts."
         row={(delivery) => (
           <Entry
             title={<span class={delivery.succeeded ? '' : 'entry-failed'}>{deliveryTitle(delivery)}</span>}

@@ -11,7 +11,8 @@ interface PagedListProps<T> {
   readonly isShown?: (item: T) => boolean; // By default, every loaded item is shown.
   readonly row: (item: T) => ComponentChildren;
   readonly footer?: (items: readonly T[]) => ComponentChildren;
-  // Receives the shown items after each render, once the first load has ended. Must not render the list again.
+  // Called with the shown items after every render, once the first load has ended. The callback must not make this
+  // list render again, for example by setting the parent's state, because that would cause an endless loop.
   readonly onShown?: (items: readonly T[]) => void;
 }
 

@@ -57,7 +57,8 @@ function OwnerSettings({ room }: { readonly room: Room }) {
 }
 
 function leavingText({ byInvitation, hidesPast, memberCount, group }: Room): string {
-  if (group) return 'You return to the group when one of its people starts the same group again.';
+  if (group)
+    return "You'll be added again if you or another member starts a conversation with the same people.";
   if (byInvitation && memberCount === 1)
     return "You're the last member. No one will be able to read this room again.";
   return `${byInvitation ? 'Only an owner or an admin in the room can add you again.' : 'You can join again at any time.'}${hidesPast ? " You'll lose access to its earlier messages." : ''}`;

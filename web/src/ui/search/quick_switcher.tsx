@@ -46,7 +46,7 @@ export function useUserSearch(
   const [found, setFound] = useState<SearchResults>({ pattern: '', people: [], hasMore: true, error: '' });
   // The last pattern that stayed unchanged for a second. For this pattern, `isSettled` is true even if the
   // results have not arrived yet.
-  const [late, setLate] = useState('');
+  const [timedOutPattern, setTimedOutPattern] = useState('');
   const more = useRef<() => void>(() => undefined);
   useEffect(() => {
     const search = app.searchPeople(pattern);
@@ -75,7 +75,7 @@ export function useUserSearch(
       },
       pattern === '' ? 0 : kDebounce_ms,
     );
-    const settleTimer = setTimeout(() => setLate(pattern), kSettleTimeout_ms);
+    const settleTimer = setTimeout(() => setTimedOutPattern(pattern), kSettleTimeout_ms);
     return () => {
       isCurrent = false;
       search.stop();
@@ -85,7 +85,7 @@ export function useUserSearch(
   }, [pattern, app]);
   return {
     ...found,
-    isSettled: found.pattern === pattern || late === pattern,
+    isSettled: found.pattern === pattern || timedOutPattern === pattern,
     more: () => more.current(),
   };
 }
