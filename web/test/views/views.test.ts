@@ -400,6 +400,33 @@ test('Ctrl-K, Alt-Shift-arrows, Esc and ? work, and a dialog restores the focus'
   await page.context().close();
 });
 
+test('the people picker shows an error if "Show more" fails', async () => {
+  const page = await harness.open('');
+  await page.evaluate(() => {
+    // Only a cluster that supports groups offers the picker.
+    Object.assign(window.scripted.team.value.activity.isAvailable, { value: true });
+    window.scripted.searchPeople = () => {
+      let loads = 0;
+      return {
+        hasMore: true,
+        stop: () => undefined,
+        loadMore: () =>
+          Promise.resolve(
+            ++loads === 1
+              ? { ok: true, value: [{ name: 'kofi', id: 2n }] }
+              : { ok: false, unknown: false, reason: 'UNAVAILABLE', message: 'No server responded.' },
+          ),
+      };
+    };
+  });
+  await page.getByRole('button', { name: 'Start a conversation' }).click();
+  const dialog = page.getByRole('dialog', { name: 'Start a conversation' });
+  await dialog.getByRole('button', { name: 'Show more' }).click();
+  await dialog.getByText('No server responded.').waitFor();
+  expect(await dialog.getByRole('checkbox').count()).toBe(1);
+  await page.context().close();
+});
+
 test('the banner follows the connection state, and the title shows the unread count', async () => {
   const page = await harness.open('?scene=marks#/with/amara/100');
   await page.getByText("Messages can't be sent right now.").waitFor();

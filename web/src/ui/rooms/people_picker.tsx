@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Person } from '../../model/contract/common';
 import { Avatar, Name } from '../controls/avatar';
-import { SmallButton } from '../controls/form_controls';
+import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { Field } from '../controls/text_field';
 import { useUserSearch } from '../search/quick_switcher';
 import { useView } from '../state/view_state';
@@ -132,8 +132,9 @@ export function PeoplePicker({ picker, submit, emptyText }: PeoplePickerProps) {
         ))}
       </ul>
       {found.hasMore && found.people.length > 0 && <SmallButton click={found.more}>Show more</SmallButton>}
-      {isLoaded && !found.hasMore && candidates.length === 0 && (
-        <p role="status">{found.error || (typed === '' ? emptyText : 'No matching people to add.')}</p>
+      <ErrorNotice text={found.error || undefined} />
+      {isLoaded && !found.hasMore && found.error === '' && candidates.length === 0 && (
+        <p role="status">{typed === '' ? emptyText : 'No matching people to add.'}</p>
       )}
     </>
   );
