@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import type { Activity } from '../../src/model/contract/activity';
 import type { ConversationRow } from '../../src/model/contract/app';
 import type { Room } from '../../src/model/contract/team';
-import { arrange, keepPlaces, type PlacedRow } from '../../src/ui/sidebar/sections';
+import { arrange, conversationsInActivity, keepPlaces, type PlacedRow } from '../../src/ui/sidebar/sections';
 
 const row = (peer: string, more: Partial<ConversationRow> = {}): ConversationRow => ({
   key: peer,
@@ -75,4 +76,16 @@ test('a room that is added while rows are held comes before the direct conversat
   const before = arrange([row('#b'), row('ann')], undefined, []);
   const held = keepPlaces([row('#a'), row('#b'), row('ann')], before);
   expect(places(held)).toEqual(['rooms #b', 'rooms #a', 'direct ann']);
+});
+
+test('Activity lists a group as an unread conversation only if it notifies of all messages', () => {
+  const activity = { isAvailable: { value: true }, unreadInDirectThreads: () => 0 } as unknown as Activity;
+  const rows = [
+    row('#all', { group: [1n, 2n], unread: 3, forMe: 3 }),
+    row('#mentions', { group: [1n, 2n], unread: 3, forMe: 1, level: 'mentions' }),
+    row('#muted', { group: [1n, 2n], forMe: 1, level: 'nothing' }),
+    row('#read-except-for-a-thread', { group: [1n, 2n], forMe: 1 }),
+    row('ann', { unread: 1, forMe: 1, level: 'nothing' }),
+  ];
+  expect(conversationsInActivity(rows, activity).map(({ key }) => key)).toEqual(['#all', 'ann']);
 });

@@ -43,10 +43,12 @@ export function conversationsInActivity(
   rows: readonly ConversationRow[],
   activity: Activity,
 ): ConversationRow[] {
-  return rows
-    .filter((row) => row.forMe > 0 && (isDirect(row) || !activity.isAvailable.value))
-    .map((row) => ({ ...row, forMe: row.forMe - activity.unreadInDirectThreads(row.id) }))
-    .filter(({ forMe }) => forMe > 0);
+  const countOf = (row: ConversationRow): number => {
+    if (!row.room || !activity.isAvailable.value) return row.forMe - activity.unreadInDirectThreads(row.id);
+    // Activity lists a group's mentions and followed threads as separate entries.
+    return isDirect(row) && row.level === 'all' ? row.unread : 0;
+  };
+  return rows.map((row) => ({ ...row, forMe: countOf(row) })).filter(({ forMe }) => forMe > 0);
 }
 
 // Counts the unread entries of the Activity screen, except those of conversations that are muted completely.
