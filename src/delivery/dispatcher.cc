@@ -46,17 +46,18 @@ Limits within_record_size(Limits limits) {
   return limits;
 }
 
-// Lists at most `limit` receivers with their own positions in `record.lagging`. All other receivers resume
-// from `record.shared`, so this function lowers that position until none of them is behind it. The next
-// leader may then repeat deliveries to those receivers, but skips none.
+// Fills `record.lagging` with the delivery positions of at most `limit` receivers. After a failover, the new
+// leader resumes each listed receiver from its own position, and every other receiver from `record.shared`.
+// If a receiver does not fit into the list and is behind `record.shared`, this function lowers
+// `record.shared` to that receiver's position. The new leader may then repeat deliveries to unlisted
+// receivers, but skips none.
 //
-// Hooks get a place in the list first, even those that are up to date. During the outage of a large push
-// service, more subscriptions can fall behind than the list holds, which can lower `record.shared` by a day.
-// An unlisted hook would then get a day of calls again after a failover. Subscriptions come next, the
-// farthest behind first.
+// Hooks are listed before push subscriptions, even hooks that are up to date. The reason is that an outage of
+// a large push service can leave more subscriptions behind than the list holds, which can move
+// `record.shared` back by a day. After a failover, an unlisted hook would then receive that whole day's calls
+// again. Within each of the two groups, the receiver that is farthest behind comes first.
 //
-// Finally, the function removes from the list every receiver that is exactly at `record.shared`, because such
-// a receiver resumes from there anyway.
+// A receiver whose position equals the final `record.shared` needs no entry, and is removed from the list.
 void list_positions(std::vector<Positions::Lagging> hooks, std::vector<Positions::Lagging> subscriptions,
                     std::size_t limit, Positions& record) {
   const auto farthest_first = [](const Positions::Lagging& entry) {

@@ -13,7 +13,7 @@
 namespace parley::operations::public_certificate {
 namespace {
 
-// Serves as three limits:
+// The time limit for a stalled order. It applies in three places:
 // - An order that has not been finalized is abandoned after this long without progress (poll_later()).
 // - An order that may have been finalized is dropped if it is older than this and the ACME server refuses to
 //   return the order or its certificate (handle_unfetchable_order(), download_certificate()).
@@ -65,7 +65,7 @@ void back_off_or_forget_account(StepContext& context, std::string_view action, c
 // a second certificate.
 void poll_later(StepContext& context, std::int64_t retry_after_s) {
   if (context.stalled_s > (context.state.order.key_pem.empty() ? kOrderTimeout_s : tls::kDay_s)) {
-    abandon_order(context, {.message = "the ACME server has stopped working on it"});
+    abandon_order(context, {.message = "the ACME server has stopped working on the order"});
   }
   context.wait_s =
       std::clamp<std::int64_t>(std::max(retry_after_s, context.stalled_s / 10), 1, kOrderTimeout_s);
@@ -122,8 +122,10 @@ void choose_challenge(StepContext& context, const acme::Authorization& authoriza
     chosen = http;
   }
   if (chosen == nullptr) {
-    abandon_order(context, {.message = "the ACME server does not offer TLS-ALPN-01, and HTTP-01 needs its "
-                                       "support and the setting `redirect-http` on every node"});
+    abandon_order(
+        context,
+        {.message = "the ACME server does not offer TLS-ALPN-01, and Parley can use HTTP-01 only if the "
+                    "server offers that challenge and every node has the setting `redirect-http`"});
     return;
   }
   auto answer = acme::key_authorization(chosen->token, context.state.account.key_pem);
@@ -285,7 +287,7 @@ void handle_invalid_order(StepContext& context, const acme::Order& order) {
     }
   }
   abandon_order(context,
-                {.message = order.problem ? order.problem->detail : "it has expired or was cancelled",
+                {.message = order.problem ? order.problem->detail : "the order has expired or was cancelled",
                  .problem_type = order.problem ? order.problem->type : ""});
 }
 

@@ -29,7 +29,8 @@ std::string_view remedy_for_request(const acme::Error& error) {
     return "Allow this certificate authority in the domain's CAA records in DNS.";
   }
   if (type == "externalAccountRequired") {
-    return "Parley cannot use a server that requires an external account, so set `acme` to another server.";
+    return "Parley cannot use a server that requires external account binding (EAB), so set `acme` to "
+           "another server.";
   }
   if (error.http_status >= 500) {
     return "The ACME server has a problem of its own, so the cluster retries.";

@@ -131,12 +131,12 @@ bool write_attachment(const Conversion& conversion, const Json& attachment) {
   }
   const auto blocks = list_member(attachment, "blocks");
   const std::size_t count_before_blocks = writer.content_count();
-  const bool is_complete =
-      blocks.empty() ? writer.content_count() > count_before : write_blocks(conversion, blocks);
-  const bool has_unknown_block = !is_complete && writer.content_count() > count_before_blocks;
+  const bool is_fallback_needed =
+      blocks.empty() ? writer.content_count() == count_before : !write_blocks(conversion, blocks);
+  const bool has_unknown_block = is_fallback_needed && writer.content_count() > count_before_blocks;
   // The fallback summarizes the other parts, so write it only if they were empty or could not all be
   // converted. Skip it if it merely repeats the pretext.
-  if (!is_complete && text_member(attachment, "fallback") != text_member(attachment, "pretext")) {
+  if (is_fallback_needed && text_member(attachment, "fallback") != text_member(attachment, "pretext")) {
     write_part(conversion, attachment, "fallback");
   }
 
