@@ -1,3 +1,7 @@
+#include <fmt/format.h>
+
+#include "base/crc32c.h"
+#include "base/limits.h"
 #include "tests/importer/importer_fixture.h"
 
 namespace parley::importer {
@@ -211,6 +215,33 @@ TEST_F(SlackTest, UnknownBlocksInAttachmentsAreReportedOnceForTheirMessage) {
 TEST_F(SlackTest, FilesThatAreNotAListAreAnError) {
   EXPECT_EQ(read_day(R"({"ts": "1", "text": "a", "attachments": null, "files": {"id": "F1"}})"),
             R"(general/2024-01-01.json, line 1: "files" must be a JSON array)");
+}
+
+// Returns a message whose block mentions the user group S1, followed by `tail`. `text` is the plain version.
+std::string group_mention(int second, const std::string& text, const std::string& tail = "") {
+  return fmt::format(R"({{"user": "U1", "ts": "{}", "text": "{}", "blocks": [{{"type": "rich_text",
+      "elements": [{{"type": "rich_text_section", "elements": [
+        {{"type": "usergroup", "usergroup_id": "S1"}}, {{"type": "text", "text": "{}"}}]}}]}}]}})",
+                     second, text, tail);
+}
+
+TEST_F(SlackTest, MentionOfAUserGroupInABlockShowsTheGroupsLabel) {
+  ASSERT_EQ(read_day(group_mention(1, "<!subteam^S12|@sales> <!subteam^S1|@backend>") +
+                     R"(, {"user": "U1", "ts": "2", "text": "<!subteam^S1|@backend>"})"),
+            "");
+  EXPECT_THAT(messages_.at(0).text, ::testing::EndsWith("backend"));
+  EXPECT_EQ(messages_.at(0).text, messages_.at(1).text);
+}
+
+// Earlier releases built the keys from a text that had the group's id in place of its label.
+TEST_F(SlackTest, LabelOfAUserGroupChangesNoKey) {
+  const std::string label = "<!subteam^S1|@a-group-with-a-long-name>";
+  ASSERT_EQ(read_day(group_mention(1, "") + R"(, {"user": "U1", "ts": "2", "text": "a"}, )" +
+                     group_mention(2, label) + "," + group_mention(2, "<!subteam^S1|@renamed>") + "," +
+                     group_mention(3, label, " " + std::string(base::kMaxBodyBytes - 10, 'x'))),
+            "");
+  ASSERT_EQ(messages_.size(), 4U);
+  EXPECT_EQ(messages_[2].key, fmt::format("2#{:08x}", base::crc32c("U1\n\n" + messages_[0].text)));
 }
 
 }  // namespace

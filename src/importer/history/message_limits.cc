@@ -54,6 +54,15 @@ void fit_reactions(Message& message, std::string_view conversation, Report& repo
   }
 }
 
+// Each part of a split message has a key of its own. The correction is therefore dropped if either text needs
+// splitting, because a repeated import could otherwise add a part whose text is already imported.
+void apply_correction(Message& message) {
+  std::string corrected = std::exchange(message.corrected_text, {});
+  if (!corrected.empty() && std::max(corrected.size(), message.text.size()) <= base::kMaxBodyBytes) {
+    message.text = std::move(corrected);
+  }
+}
+
 void add_continuation(std::vector<Message>& parts) {
   const Message& first = parts.front();
   parts.push_back({.conversation = first.conversation,
@@ -70,17 +79,25 @@ void add_continuation(std::vector<Message>& parts) {
 
 }  // namespace
 
+void append_line(Message& message, const std::string& line) {
+  message.text += (message.text.empty() ? "" : "\n") + line;
+  if (!message.corrected_text.empty()) {
+    message.corrected_text += "\n" + line;
+  }
+}
+
 void note_skipped_file(Message& message, std::string_view file_name, Reason reason, Report& report) {
   report.add(reason, file_name.empty() ? "(no name)" : file_name);
   webhooks::MarkdownWriter writer;
   writer.add_literal(file_name.empty()
                          ? "(A file was not imported.)"
                          : fmt::format("(The file {} was not imported.)", to_file_name(file_name)));
-  message.text += (message.text.empty() ? "" : "\n") + std::move(writer).finish().text;
+  append_line(message, std::move(writer).finish().text);
 }
 
 std::vector<Message> fit_to_limits(Message message, std::string_view conversation, Report& report) {
   fit_files(message, report);
+  apply_correction(message);
   fit_reactions(message, conversation, report);
   std::vector<std::string> texts = split_text(std::exchange(message.text, {}));
   std::vector<File> files = std::exchange(message.files, {});

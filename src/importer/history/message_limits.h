@@ -9,6 +9,9 @@
 
 namespace parley::importer {
 
+// Appends `line`, which is Markdown, to the message's text, and to its corrected text if it has one.
+void append_line(Message& message, const std::string& line);
+
 // Appends a line such as "(The file a.png was not imported.)" to the message's text, and records `reason` in
 // `report`. Without this line, a message that consisted only of that file would disappear.
 void note_skipped_file(Message& message, std::string_view file_name, Reason reason, Report& report);

@@ -37,6 +37,7 @@ CREATE TABLE message (
   conversation INTEGER, key TEXT, author INTEGER, sequence INTEGER, sent_at_unix_us INTEGER,
   edited_at_unix_us INTEGER, thread_key TEXT, text TEXT,
   is_also_in_conversation INTEGER, is_pinned INTEGER, reactions_json TEXT, files_json TEXT, extras_json TEXT,
+  corrected_text TEXT,
   UNIQUE (conversation, key)
 ) STRICT;
 CREATE TABLE last_activity (conversation INTEGER PRIMARY KEY, unix_us INTEGER) STRICT;
@@ -71,7 +72,8 @@ Message message_in(SQLite::Statement& row) {
           .is_pinned = row.getColumn(9).getInt() != 0,
           .reactions = decode_collection<decltype(Message::reactions)>(row.getColumn(10).getString()),
           .files = decode_collection<decltype(Message::files)>(row.getColumn(11).getString()),
-          .extras = decode_collection<MessageExtras>(row.getColumn(12).getString())};
+          .extras = decode_collection<MessageExtras>(row.getColumn(12).getString()),
+          .corrected_text = row.getColumn(13).getString()};
 }
 
 }  // namespace
@@ -79,7 +81,7 @@ Message message_in(SQLite::Statement& row) {
 struct MessageSpool::Database {
   SQLite::Database connection = create_spool_database();
   SQLite::Statement insert{connection,
-                           "INSERT OR IGNORE INTO message VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"};
+                           "INSERT OR IGNORE INTO message VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"};
   SQLite::Statement find{connection, "SELECT * FROM message WHERE conversation = ? AND key = ?"};
   SQLite::Statement update{
       connection, "UPDATE message SET is_pinned = ?, reactions_json = ? WHERE conversation = ? AND key = ?"};
@@ -112,7 +114,7 @@ Result<bool> MessageSpool::add(const Message& message) {
                  message.sequence, message.sent_at_unix_us, message.edited_at_unix_us, message.thread_key,
                  message.text, int{message.is_also_in_conversation}, int{message.is_pinned},
                  encode_collection(message.reactions), encode_collection(message.files),
-                 encode_collection(message.extras));
+                 encode_collection(message.extras), message.corrected_text);
     std::int64_t& last_unix_us = last_activity_unix_us_[message.conversation];
     last_unix_us = std::max(last_unix_us, message.sent_at_unix_us);
     return database.insert.exec() == 1;

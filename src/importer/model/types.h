@@ -111,6 +111,11 @@ struct Message {
   // key of that first message, and `thread_key` is empty. If an earlier import has added the first message,
   // the reply is still imported into its thread. Otherwise the reply is imported as an ordinary message.
   std::string absent_thread_key;
+  // Keys depend on `text`: its checksum tells apart two messages with the same key, and its length decides
+  // how many parts the message has. A repeated import must produce the keys of earlier releases, so a reader
+  // must keep converting `text` as those releases did. A reader that has a better conversion puts the result
+  // here. If this field is not empty, fit_to_limits() uses it in place of `text` where no key changes.
+  std::string corrected_text;
 };
 
 }  // namespace parley::importer

@@ -66,7 +66,7 @@ void attach_slack_file(const Json& file, const SlackFolders& folders, Message& m
   } else if (flag_member(file, "is_external") && base::starts_with_web_scheme(url)) {
     webhooks::MarkdownWriter writer;
     writer.add({.kind = webhooks::SpanKind::link, .text = name, .url = url});
-    message.text += (message.text.empty() ? "" : "\n") + std::move(writer).finish().text;
+    append_line(message, std::move(writer).finish().text);
     report.add(Reason::external_file, name);
   } else {
     note_skipped_file(message, name, Reason::missing_file, report);

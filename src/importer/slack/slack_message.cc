@@ -1,5 +1,7 @@
 #include "importer/slack/slack_message.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <optional>
@@ -93,14 +95,25 @@ bool is_link_preview(const Json& attachment) {
          !flag_member(attachment, "is_share");
 }
 
-std::string slack_text_of(const Json& record, ConversationId conversation, History& history) {
-  const std::string title = history.directory().title(conversation);
+// Returns the label that `text` gives the user group `id`. The mention has the form "<!subteam^ID|LABEL>".
+std::optional<std::string> find_group_label(std::string_view text, std::string_view id) {
+  const std::string opening = fmt::format("<!subteam^{}|", id);
+  const std::size_t start = text.find(opening);
+  const std::size_t end = text.find('>', start);
+  if (end == std::string_view::npos || end < start + opening.size()) {
+    return std::nullopt;
+  }
+  return webhooks::decode_text(text.substr(0, end).substr(start + opening.size()));
+}
+
+// Converts the message's text, blocks and attachments. `title` names the conversation in `report`.
+std::string slack_text_of(const Json& record, const webhooks::IdResolver& resolver, const std::string& title,
+                          Report& report) {
   webhooks::MarkdownWriter writer(kUnlimitedTextBytes);
-  const webhooks::IdResolver resolver = slack_id_resolver(history.directory(), conversation);
   const webhooks::Conversion conversion{writer, resolver};
   const std::string text = text_member(record, "text");
   if (has_control_characters(text)) {
-    history.report().add(Reason::control_characters, title);
+    report.add(Reason::control_characters, title);
   }
   bool has_unknown_block = false;
   // If a message has blocks, Slack shows them instead of its `text`.
@@ -112,18 +125,30 @@ std::string slack_text_of(const Json& record, ConversationId conversation, Histo
   }
   for (const Json& attachment : list_member(record, "attachments")) {
     if (is_link_preview(attachment) && !text.empty()) {
-      history.report().add(Reason::link_preview, title);
+      report.add(Reason::link_preview, title);
     } else if (!webhooks::write_attachment(conversion, attachment)) {
       has_unknown_block = true;
     }
   }
   if (has_unknown_block) {
-    history.report().add(Reason::unknown_block, title);
+    report.add(Reason::unknown_block, title);
   }
   if (writer.content_count() == 0 && text_member(record, "subtype") == "huddle_thread") {
     writer.add_literal("(A huddle took place.)");
   }
   return std::move(writer).finish().text;
+}
+
+void add_slack_text(const Json& record, Message& message, History& history) {
+  const std::string title = history.directory().title(message.conversation);
+  webhooks::IdResolver resolver = slack_id_resolver(history.directory(), message.conversation);
+  message.text = slack_text_of(record, resolver, title, history.report());
+  // A block gives only the id of a user group, but the record's `text` also has the group's label.
+  if (const std::string text = text_member(record, "text"); text.contains("<!subteam^")) {
+    resolver.group_label = [text](std::string_view id) { return find_group_label(text, id); };
+    Report already_reported;
+    message.corrected_text = slack_text_of(record, resolver, title, already_reported);
+  }
 }
 
 void add_slack_reactions(const Json& record, Message& message, History& history) {
@@ -144,7 +169,7 @@ void add_slack_reactions(const Json& record, Message& message, History& history)
 }
 
 void add_slack_content(const Json& record, const SlackFolders& folders, Message& message, History& history) {
-  message.text = slack_text_of(record, message.conversation, history);
+  add_slack_text(record, message, history);
   for (const Json& file : list_member(record, "files")) {
     attach_slack_file(file, folders, message, history.report());
   }
@@ -165,6 +190,7 @@ void add_slack_content(const Json& record, const SlackFolders& folders, Message&
     message.text = std::move(cleaned);
     history.report().add(Reason::access_token_removed, history.directory().title(message.conversation));
   }
+  message.corrected_text = without_access_tokens(message.corrected_text);
   add_slack_reactions(member(record, "comment"), message, history);
   add_slack_reactions(record, message, history);
 }

@@ -16,6 +16,8 @@ namespace parley::webhooks {
 struct IdResolver {
   std::function<std::optional<std::string>(std::string_view id)> account_name;
   std::function<std::optional<std::string>(std::string_view id)> room_name;
+  // Returns the label of a user group, such as "@backend". A `rich_text` block gives only the group's id.
+  std::function<std::optional<std::string>(std::string_view id)> group_label;
 };
 
 // Replaces &amp;, &lt; and &gt;, which are the only escapes in Slack's text.

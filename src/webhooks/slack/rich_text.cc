@@ -54,7 +54,8 @@ Span unstyled_span_of(const Json& element, const IdResolver& resolver) {
     return channel_reference(text_member(element, "channel_id"), "", resolver);
   }
   if (type == "usergroup") {
-    return group_reference(text_member(element, "usergroup_id"), "");
+    const std::string id = text_member(element, "usergroup_id");
+    return group_reference(id, resolver.group_label ? resolver.group_label(id).value_or("") : "");
   }
   if (type == "broadcast") {
     const std::string range = text_member(element, "range");
