@@ -22,6 +22,7 @@ parley_library(parley_importer
     slack/slack_export.cc
     slack/slack_files.cc
     slack/slack_message.cc
+    slack/slack_people.cc
   DEPENDS parley_base fmt::fmt nlohmann_json::nlohmann_json)
 target_link_libraries(parley_importer PRIVATE
   parley_chat_text parley_webhooks absl::time PkgConfig::utf8proc PkgConfig::zip SQLiteCpp SQLite3::SQLite3)

@@ -244,5 +244,28 @@ TEST_F(SlackTest, LabelOfAUserGroupChangesNoKey) {
   EXPECT_EQ(messages_[2].key, fmt::format("2#{:08x}", base::crc32c("U1\n\n" + messages_[0].text)));
 }
 
+TEST_F(SlackTest, UnlistedPersonGetsTheProfileFromTheirMessages) {
+  files_["groups.json"] = R"([{"id": "G1", "name": "shared", "members": ["U7"]}])";
+  files_["dms.json"] = R"([{"id": "D1", "members": ["U1", "U8"]}])";
+  ASSERT_EQ(read_day(R"(
+      {"user": "U1", "ts": "1", "text": "hi <@U7>", "reactions": [{"name": "tada", "users": ["U9", "U6"]}]},
+      {"user": "U7", "ts": "2", "text": "a", "user_profile": {"name": "dan", "real_name": "Dan Oz"}},
+      {"user": "U8", "ts": "3", "text": "b", "user_profile": {"name": "eve"}},
+      {"user": "U9", "ts": "4", "text": "c", "user_profile": {"name": "fay"}})"),
+            "");
+  EXPECT_EQ(transcript(), Texts({"ann: hi @dan", "dan: a", "eve: b", "fay: c"}));
+  EXPECT_EQ(person("U7").display_name, "Dan Oz");
+  EXPECT_EQ(reported(Reason::unlisted_person), Subjects({{"dan", 1}, {"eve", 1}, {"fay", 1}, {"u6", 1}}));
+}
+
+TEST_F(SlackTest, SlackbotInADirectConversationIsABot) {
+  files_["dms.json"] = R"([{"id": "D1", "members": ["U1", "USLACKBOT"]}])";
+  files_["D1/2024-01-01.json"] = R"([{"user": "USLACKBOT", "ts": "1", "text": "hi"}])";
+  ASSERT_EQ(read(files_), "");
+  EXPECT_EQ(transcript(), Texts({"slackbot-bot: hi"}));
+  EXPECT_TRUE(person("USLACKBOT").is_bot);
+  EXPECT_EQ(directory_.at(messages_.at(0).conversation).key, "people:U1,USLACKBOT");
+}
+
 }  // namespace
 }  // namespace parley::importer

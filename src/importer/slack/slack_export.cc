@@ -44,7 +44,11 @@ Role slack_role_of(const Json& user) {
 class SlackExportReader {
  public:
   SlackExportReader(const Archive& archive, std::string root, History& history)
-      : archive_(archive), root_(std::move(root)), history_(history) {}
+      : archive_(archive),
+        root_(std::move(root)),
+        history_(history),
+        day_files_(find_day_files()),
+        people_(archive, all_day_files(), history.directory()) {}
 
   Status read() {
     if (std::ranges::none_of(kUserLists, [this](std::string_view name) { return has_list(name); })) {
@@ -63,7 +67,7 @@ class SlackExportReader {
         return done;
       }
     }
-    for (const auto& [folder, paths] : find_day_files()) {
+    for (const auto& [folder, paths] : day_files_) {
       if (Status done = read_day_files(folder, paths); !done) {
         return done;
       }
@@ -132,17 +136,23 @@ class SlackExportReader {
                                                    text_member(member(channel, "purpose"), "value"))),
          .is_archived = flag_member(channel, "is_archived")});
     for (const std::string& user : strings_member(channel, "members")) {
-      directory.add_member(room, directory.find_or_add_person(user), user == text_member(channel, "creator"));
+      directory.add_member(room, people_.find_or_add_user(user), user == text_member(channel, "creator"));
     }
     return room;
+  }
+
+  ConversationId add_direct_conversation(const Json& channel) {
+    const std::vector<std::string> members = strings_member(channel, "members");
+    for (const std::string& user : members) {
+      people_.find_or_add_user(user);
+    }
+    return history_.directory().find_or_add_conversation_of(members);
   }
 
   Status add_conversation(const Json& channel, ConversationKind kind) {
     const bool is_room = (kind == ConversationKind::public_room || kind == ConversationKind::private_room) &&
                          !flag_member(channel, "is_im") && !flag_member(channel, "is_mpim");
-    SlackChannel added{
-        .id = is_room ? add_room(channel, kind)
-                      : history_.directory().find_or_add_conversation_of(strings_member(channel, "members"))};
+    SlackChannel added{.id = is_room ? add_room(channel, kind) : add_direct_conversation(channel)};
     if (added.id.is_none()) {
       return {};
     }
@@ -195,6 +205,14 @@ class SlackExportReader {
     return by_folder;
   }
 
+  [[nodiscard]] std::vector<std::string_view> all_day_files() const {
+    std::vector<std::string_view> all;
+    for (const auto& [folder, paths] : day_files_) {
+      all.append_range(paths);
+    }
+    return all;
+  }
+
   Status read_day_files(std::string_view folder, const std::vector<std::string_view>& paths) {
     const auto channel = channels_by_folder_.find(folder);
     const SlackFolders folders{archive_, root_, std::string(folder)};
@@ -203,13 +221,15 @@ class SlackExportReader {
         history_.report().add(Reason::unlisted_conversation, folder.substr(root_.size()));
         return Status();
       }
-      return add_slack_message(record, channel->second, folders, history_);
+      return add_slack_message(record, channel->second, folders, people_, history_);
     });
   }
 
   const Archive& archive_;
   const std::string root_;
   History& history_;
+  const std::map<std::string_view, std::vector<std::string_view>> day_files_;  // By folder.
+  SlackPeople people_;
   std::map<std::string, SlackChannel, std::less<>> channels_by_folder_;
 };
 

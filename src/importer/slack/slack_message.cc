@@ -39,27 +39,6 @@ std::optional<std::int64_t> parse_slack_time(std::string_view ts) {
   return *seconds * 1'000'000 + *microseconds;
 }
 
-PersonId slack_author_of(const Json& record, Directory& directory) {
-  const std::string user =
-      first_of({text_member(record, "user"), text_member(member(record, "comment"), "user"),
-                text_member(member(record, "file"), "user")});
-  const std::string bot_name =
-      first_of({text_member(member(record, "bot_profile"), "name"), text_member(record, "username")});
-  const std::string key =
-      first_of({user, text_member(record, "bot_id"), bot_name.empty() ? "" : "bot:" + bot_name});
-  if (key.empty() || !directory.find_person(key).is_none()) {
-    return directory.find_or_add_person(key);
-  }
-  // Messages from people of other organisations carry a copy of the author's profile.
-  const Json& profile = member(record, "user_profile");
-  return directory.add_person(
-      {.key = key,
-       .name = key == kSlackbotId ? "slackbot" : first_of({text_member(profile, "name"), bot_name}),
-       .display_name = first_of({text_member(profile, "real_name"), bot_name}),
-       .is_bot = user.empty() || key == kSlackbotId || member(record, "bot_profile").is_object()},
-      Role::unlisted);
-}
-
 // Adds the bot that `notice` announces. In old exports, a bot's name appears only in the notice "added an
 // integration to this channel: <URL|NAME>".
 void add_announced_bot(const Json& notice, Directory& directory) {
@@ -151,7 +130,7 @@ void add_slack_text(const Json& record, Message& message, History& history) {
   }
 }
 
-void add_slack_reactions(const Json& record, Message& message, History& history) {
+void add_slack_reactions(const Json& record, Message& message, SlackPeople& people, History& history) {
   for (const Json& reaction : list_member(record, "reactions")) {
     const std::string name = text_member(reaction, "name");
     const std::vector<std::string> users = strings_member(reaction, "users");
@@ -163,12 +142,13 @@ void add_slack_reactions(const Json& record, Message& message, History& history)
     }
     history.report().add(Reason::anonymous_reaction, ":" + name + ":", count - users.size());
     for (const std::string& user : users) {
-      message.reactions[std::string(*emoji)].insert(history.directory().find_or_add_person(user));
+      message.reactions[std::string(*emoji)].insert(people.find_or_add_user(user));
     }
   }
 }
 
-void add_slack_content(const Json& record, const SlackFolders& folders, Message& message, History& history) {
+void add_slack_content(const Json& record, const SlackFolders& folders, Message& message, SlackPeople& people,
+                       History& history) {
   add_slack_text(record, message, history);
   for (const Json& file : list_member(record, "files")) {
     attach_slack_file(file, folders, message, history.report());
@@ -184,21 +164,21 @@ void add_slack_content(const Json& record, const SlackFolders& folders, Message&
   if (list_member(record, "files").empty() && member(record, "file").is_object() &&
       text_member(record, "subtype") != "file_comment") {
     attach_slack_file(member(record, "file"), folders, message, history.report());
-    add_slack_reactions(member(record, "file"), message, history);
+    add_slack_reactions(member(record, "file"), message, people, history);
   }
   if (std::string cleaned = without_access_tokens(message.text); cleaned != message.text) {
     message.text = std::move(cleaned);
     history.report().add(Reason::access_token_removed, history.directory().title(message.conversation));
   }
   message.corrected_text = without_access_tokens(message.corrected_text);
-  add_slack_reactions(member(record, "comment"), message, history);
-  add_slack_reactions(record, message, history);
+  add_slack_reactions(member(record, "comment"), message, people, history);
+  add_slack_reactions(record, message, people, history);
 }
 
 }  // namespace
 
 Status add_slack_message(const Json& record, const SlackChannel& channel, const SlackFolders& folders,
-                         History& history) {
+                         SlackPeople& people, History& history) {
   const std::string subtype = text_member(record, "subtype");
   if (subtype == "bot_add") {
     add_announced_bot(record, history.directory());
@@ -222,13 +202,13 @@ Status add_slack_message(const Json& record, const SlackChannel& channel, const 
   Message message{
       .conversation = channel.id,
       .key = key,
-      .author = slack_author_of(record, history.directory()),
+      .author = people.find_or_add_author(record),
       .sent_at_unix_us = *sent_at_unix_us,
       .edited_at_unix_us = parse_slack_time(text_member(member(record, "edited"), "ts")).value_or(0),
       .thread_key = is_reply ? thread_key : "",
       .is_also_in_conversation = is_reply && subtype.ends_with("_broadcast"),
       .is_pinned = channel.pinned_keys.contains(key) || !list_member(record, "pinned_to").empty()};
-  add_slack_content(record, folders, message, history);
+  add_slack_content(record, folders, message, people, history);
   const auto added = history.add(std::move(message));
   return added ? Status() : std::unexpected(added.error());
 }

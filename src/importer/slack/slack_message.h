@@ -4,15 +4,12 @@
 
 #include <set>
 #include <string>
-#include <string_view>
 
 #include "importer/history/history.h"
 #include "importer/slack/slack_files.h"
+#include "importer/slack/slack_people.h"
 
 namespace parley::importer {
-
-// Slack's built-in bot, which exports usually omit from the list of users.
-inline constexpr std::string_view kSlackbotId = "USLACKBOT";
 
 struct SlackChannel {
   ConversationId id;
@@ -21,6 +18,6 @@ struct SlackChannel {
 
 // Adds the message to the history, or records in the report why it is skipped.
 [[nodiscard]] Status add_slack_message(const Json& record, const SlackChannel& channel,
-                                       const SlackFolders& folders, History& history);
+                                       const SlackFolders& folders, SlackPeople& people, History& history);
 
 }  // namespace parley::importer
