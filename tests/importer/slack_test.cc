@@ -267,5 +267,17 @@ TEST_F(SlackTest, SlackbotInADirectConversationIsABot) {
   EXPECT_EQ(directory_.at(messages_.at(0).conversation).key, "people:U1,USLACKBOT");
 }
 
+TEST_F(SlackTest, EachNameOfAnIntegrationGetsABotOfItsOwn) {
+  ASSERT_EQ(read_day(R"(
+      {"ts": "1", "text": "a", "bot_id": "B1", "username": "Alice"},
+      {"ts": "2", "text": "b", "bot_id": "B1", "username": "Bob"},
+      {"ts": "3", "text": "c", "bot_id": "B1", "username": "Alice"},
+      {"ts": "3", "text": "d", "bot_id": "B1", "username": "Bob"})"),
+            "");
+  EXPECT_EQ(transcript(), Texts({"alice-bot: a", "bob-bot: b", "alice-bot: c", "bob-bot: d"}));
+  // Earlier releases built this key from the integration's id.
+  EXPECT_EQ(messages_.at(3).key, fmt::format("3#{:08x}", base::crc32c("B1\n\nd")));
+}
+
 }  // namespace
 }  // namespace parley::importer

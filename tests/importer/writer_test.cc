@@ -396,5 +396,20 @@ TEST_F(Download, RateLimitedDownloadIsRetried) {
   EXPECT_EQ(slack.requests.size(), 3U);
 }
 
+TEST_F(Writer, LaterExportDoesNotGiveAnIntegrationsBotThePostsOfAnotherName) {
+  const auto post_as = [](int second, const std::string& name) {
+    return slack_post(second, fmt::format(R"(, "user": "", "bot_id": "B1", "username": "{}")", name));
+  };
+  set_posts("general", {post_as(1, "Dan")});
+  ASSERT_EQ(run(), "");
+  set_posts("general", {post_as(1, "Dan"), post_as(2, "Dan")});
+  ASSERT_EQ(run(), "");
+  EXPECT_EQ(counts.bots, 0U);
+  set_posts("general", {post_as(3, "Eve")});
+  ASSERT_EQ(run(), "");
+  EXPECT_EQ(counts.bots, 1U);
+  EXPECT_EQ(texts("general"), Texts({"m1", "m2", "m3"}));
+}
+
 }  // namespace
 }  // namespace parley::importer

@@ -39,8 +39,9 @@ PersonId Directory::add_person(Person person, Role role) {
   person.name = person.name.empty() ? person.key : person.name;
   person.fingerprint = base::crc32c(
       fmt::format("{}\n{}\n{}\n{}", person.name, person.display_name, person.about, person.is_disabled));
-  if (auto name = find_account_ ? find_account_(person, role) : std::nullopt) {
-    person.name = *std::move(name);
+  if (auto account = find_account_ ? find_account_(person, role) : std::nullopt) {
+    person.name = std::move(account->name);
+    person.has_changed = account->has_changed;
     person.is_disabled = person.is_disabled || role == Role::guest || role == Role::unlisted;
   } else {
     prepare_new_account(person, role);

@@ -25,9 +25,13 @@ class Directory {
  public:
   explicit Directory(Report& report);
 
-  // Returns the name of the person's existing account in the destination chat, if any. `person.name` is still
-  // the user name from the export.
-  using AccountFinder = std::function<std::optional<std::string>(const Person& person, Role role)>;
+  struct FoundAccount {
+    std::string name;
+    bool has_changed = false;  // See Person::has_changed.
+  };
+  // Returns the person's existing account in the destination chat, if any. `person.name` is still the user
+  // name from the export.
+  using AccountFinder = std::function<std::optional<FoundAccount>(const Person& person, Role role)>;
   // Reserves `taken_names`, so that no new account gets one of them, and sets the function that finds a
   // person's existing account. Call this before the first person is added. A person's name is chosen when the
   // person is added, and cannot change later, because the texts of messages mention people by name.

@@ -10,6 +10,22 @@
 #include "importer/history/message_limits.h"
 
 namespace parley::importer {
+namespace {
+
+// Returns the key of the person to whom earlier releases attributed the message. In two cases, that person is
+// not the message's author:
+// - The author of a Mattermost webhook's post is a bot. Earlier releases used the user who set up the
+//   webhook, whose name is still part of the message's key.
+// - A Slack integration has a bot for each name under which it posts. Earlier releases used a single bot.
+std::string author_in_checksum(const Message& message, const Directory& directory) {
+  if (directory.message_keys_name_authors()) {
+    return message.key.substr(message.key.find(':') + 1);
+  }
+  const Person& author = directory.at(message.author);
+  return author.integration_key.empty() ? author.key : author.integration_key;
+}
+
+}  // namespace
 
 History::History(ProgressListener on_progress) : on_progress_(std::move(on_progress)) {}
 
@@ -57,14 +73,8 @@ Result<bool> History::store_unless_copy(Message& message) {
     // Do not change how `content` is built. A checksum of `content` may be appended to the message's key
     // below, and a repeated import must produce the same key, even if an earlier release made the first
     // import.
-    //
-    // For example, the key of a Mattermost webhook's post names the user who set up the webhook. Earlier
-    // releases treated that user as the author, whereas `each.author` may be a bot. So if the key names an
-    // author, `content` uses the author from the key.
-    const std::string author = directory_.message_keys_name_authors()
-                                   ? each.key.substr(each.key.find(':') + 1)
-                                   : directory_.at(each.author).key;
-    std::string content = fmt::format("{}\n{}\n{}", author, each.thread_key, each.text);
+    std::string content =
+        fmt::format("{}\n{}\n{}", author_in_checksum(each, directory_), each.thread_key, each.text);
     for (const File& file : each.files) {
       content += fmt::format("\n{} {}", file.name, file.size_bytes);
     }

@@ -46,6 +46,10 @@ struct Person {
   // If not empty, this text identifies the person across exports in place of `key`. It is set for export
   // formats in which `key` is a user name, because names can change.
   std::string identity;
+  // Set for a bot that stands for one of the names under which a Slack integration posts. It is the `key` of
+  // the integration's own bot.
+  std::string integration_key;
+  bool has_changed = false;       // Whether an earlier import found another profile. The Directory sets this.
   std::uint32_t fingerprint = 0;  // A checksum of the profile as the export has it, which the Directory sets.
 };
 

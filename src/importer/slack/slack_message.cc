@@ -202,7 +202,7 @@ Status add_slack_message(const Json& record, const SlackChannel& channel, const 
   Message message{
       .conversation = channel.id,
       .key = key,
-      .author = people.find_or_add_author(record),
+      .author = people.find_or_add_author(record, channel.id),
       .sent_at_unix_us = *sent_at_unix_us,
       .edited_at_unix_us = parse_slack_time(text_member(member(record, "edited"), "ts")).value_or(0),
       .thread_key = is_reply ? thread_key : "",

@@ -3,6 +3,7 @@
 #include <tuple>
 #include <utility>
 
+#include "chat/model/account_names.h"
 #include "importer/archive/json_records.h"
 
 namespace parley::importer {
@@ -27,7 +28,26 @@ PersonId SlackPeople::find_or_add_user(const std::string& id) {
       {.key = id, .name = profile->second.name, .display_name = profile->second.real_name}, Role::unlisted);
 }
 
-PersonId SlackPeople::find_or_add_author(const Json& message) {
+PersonId SlackPeople::find_or_add_author(const Json& message, ConversationId conversation) {
+  const PersonId sender = find_or_add_sender(message);
+  const Person& bot = directory_.at(sender);
+  const std::string name = text_member(message, "username");
+  // A member keeps its messages, because a third author would move them out of a direct conversation.
+  if (name.empty() || bot.key != text_member(message, "bot_id") ||
+      directory_.at(conversation).members.contains(sender)) {
+    return sender;
+  }
+  // The integration's own bot has the first name in the export. If an earlier import began with another name,
+  // the bot's account has that other name instead.
+  if (chat::fold_name(name) == chat::fold_name(bot.display_name) && !bot.has_changed) {
+    return sender;
+  }
+  return directory_.add_person(
+      {.key = bot.key + ":" + name, .name = name, .is_bot = true, .integration_key = bot.key},
+      Role::unlisted);
+}
+
+PersonId SlackPeople::find_or_add_sender(const Json& message) {
   const std::string user =
       first_of({text_member(message, "user"), text_member(member(message, "comment"), "user"),
                 text_member(member(message, "file"), "user")});

@@ -25,7 +25,8 @@ class SlackPeople {
 
   // Returns the user with this id. If the export does not list that user, adds a disabled account.
   PersonId find_or_add_user(const std::string& id);
-  PersonId find_or_add_author(const Json& message);
+  // An integration, such as a bridge to another chat, can post under many names. Each name gets its own bot.
+  PersonId find_or_add_author(const Json& message, ConversationId conversation);
 
  private:
   struct Profile {
@@ -33,6 +34,8 @@ class SlackPeople {
     std::string real_name;
   };
 
+  // Returns the user or the integration that sent the message.
+  PersonId find_or_add_sender(const Json& message);
   const std::map<std::string, Profile>& unlisted_profiles();
 
   const Archive& archive_;

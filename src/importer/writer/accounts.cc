@@ -34,7 +34,7 @@ std::string Accounts::import_key(const Person& person) const {
                                                : fmt::format("{}\nidentity\n{}", source_, person.identity));
 }
 
-std::optional<std::string> Accounts::find_account(const Person& person, Role role) {
+std::optional<Directory::FoundAccount> Accounts::find_account(const Person& person, Role role) {
   if (!lookup_status_) {
     return std::nullopt;
   }
@@ -47,7 +47,7 @@ std::optional<std::string> Accounts::find_account(const Person& person, Role rol
   if (item->id != 0) {
     imported_.emplace(person.key, *item);
     matched_.emplace(name, MatchedAccount{chat::AccountId(item->id), item->account_name});
-    return item->account_name;
+    return Directory::FoundAccount{item->account_name, item->fingerprint != person.fingerprint};
   }
   // An entry of AccountLinks applies only to the first person with that name. An author who is missing from
   // the export's user list can have the same name as a listed user, who is added first and gets the link.
@@ -55,7 +55,7 @@ std::optional<std::string> Accounts::find_account(const Person& person, Role rol
       link != links_.end() && existing_.contains(link->second) && !matched_.contains(name)) {
     matched_.emplace(name, MatchedAccount{existing_.at(link->second).id, link->second});
     linked_.emplace(person.key, existing_.at(link->second).id);
-    return link->second;
+    return Directory::FoundAccount{link->second};
   }
   if (!person.is_bot && role != Role::unlisted && existing_.contains(to_account_characters(name))) {
     taken_names_.push_back(name);
@@ -131,7 +131,7 @@ Result<chat::AccountId> Accounts::write_person(const Person& person, Counts& cou
     }
     if (!existing_.contains(person.name) || existing_.at(person.name).id != id) {
       deleted_.insert(id);
-    } else if (known->second.fingerprint != person.fingerprint) {
+    } else if (person.has_changed) {
       report.add(Reason::changed_since_import, "the profile or status of " + person.name);
     }
     ++counts.known_people;

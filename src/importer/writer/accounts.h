@@ -66,7 +66,7 @@ class Accounts {
     std::string name;
   };
 
-  std::optional<std::string> find_account(const Person& person, Role role);
+  std::optional<Directory::FoundAccount> find_account(const Person& person, Role role);
   [[nodiscard]] std::string import_key(const Person& person) const;
   [[nodiscard]] Result<chat::AccountId> write_person(const Person& person, Counts& counts, Report& report);
 
