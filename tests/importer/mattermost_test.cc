@@ -168,5 +168,15 @@ TEST_F(MattermostTest, RepliesThatAreNotAListAreAnError) {
             R"(import.jsonl, line 7: "replies" must be a JSON array)");
 }
 
+TEST_F(MattermostTest, EmojiWithASkinToneIsConvertedWithoutChangingAKey) {
+  ASSERT_EQ(read_records(post(R"("create_at": 1, "message": ":+1_medium_skin_tone: `:+1_dark_skin_tone:`",
+                                 "attachments": [{"path": "lost.txt"}])") +
+                         post(R"("create_at": 1, "message": ":+1_medium_skin_tone:")")),
+            "");
+  EXPECT_EQ(transcript(),
+            Texts({"ann: 👍🏽 `:+1_dark_skin_tone:`\n(The file lost.txt was not imported.)", "ann: 👍🏽"}));
+  EXPECT_EQ(messages_.at(1).key, fmt::format("1:ann#{:08x}", base::crc32c("ann\n\n:+1_medium_skin_tone:")));
+}
+
 }  // namespace
 }  // namespace parley::importer

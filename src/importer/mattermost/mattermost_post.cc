@@ -64,27 +64,6 @@ std::string convert_references(std::string_view text, const PostContext& context
   return converted.append(text);
 }
 
-std::string mattermost_text_of(const Json& post, const PostContext& context, History& history) {
-  const std::string text = text_member(post, "message");
-  if (has_control_characters(text)) {
-    history.report().add(Reason::control_characters, history.directory().title(context.conversation));
-  }
-  webhooks::MarkdownWriter writer(kUnlimitedTextBytes);
-  writer.add_markdown(webhooks::convert_outside_code(text, [&](std::string_view prose) {
-    return convert_references(webhooks::replace_shortcodes(prose), context, history.directory());
-  }));
-  writer.end_paragraph();
-  writer.add_markdown(
-      text_member(member(post, "props"), "card"));  // Mattermost shows this text in a side panel.
-  writer.end_paragraph();
-  // Mattermost's bots and webhooks often leave the post's text empty, and put their content into
-  // `attachments`. These are not files, but blocks of formatted text in Slack's format.
-  for (const Json& attachment : list_member(member(post, "props"), "attachments")) {
-    webhooks::write_attachment({writer, webhooks::IdResolver()}, attachment);
-  }
-  return std::move(writer).finish().text;
-}
-
 // Returns the emoji with this name. Mattermost uses Slack's names for emoji, but writes "clap::skin-tone-2"
 // as "clap_light_skin_tone".
 std::optional<std::string_view> find_mattermost_emoji(std::string_view name) {
@@ -102,6 +81,42 @@ std::optional<std::string_view> find_mattermost_emoji(std::string_view name) {
     }
   }
   return webhooks::find_emoji(name);
+}
+
+// Selects the conversion for Message::text or the one for Message::corrected_text.
+enum class TextVersion : std::uint8_t { for_keys, corrected };
+
+std::string mattermost_text_of(const Json& post, TextVersion version, const PostContext& context,
+                               const Directory& directory) {
+  const auto find_emoji = version == TextVersion::corrected ? find_mattermost_emoji : webhooks::find_emoji;
+  const auto convert = [&](std::string_view markdown) {
+    return webhooks::convert_outside_code(markdown, [&](std::string_view prose) {
+      return convert_references(webhooks::replace_shortcodes_with(prose, find_emoji), context, directory);
+    });
+  };
+  webhooks::MarkdownWriter writer(kUnlimitedTextBytes);
+  writer.add_markdown(convert(text_member(post, "message")));
+  writer.end_paragraph();
+  writer.add_markdown(
+      text_member(member(post, "props"), "card"));  // Mattermost shows this text in a side panel.
+  writer.end_paragraph();
+  // Mattermost's bots and webhooks often leave the post's text empty, and put their content into
+  // `attachments`. These are not files, but blocks of formatted text in Slack's format.
+  for (const Json& attachment : list_member(member(post, "props"), "attachments")) {
+    webhooks::write_attachment({writer, webhooks::IdResolver()}, attachment);
+  }
+  return std::move(writer).finish().text;
+}
+
+void add_mattermost_text(const Json& post, const PostContext& context, Message& message, History& history) {
+  const std::string text = text_member(post, "message");
+  if (has_control_characters(text)) {
+    history.report().add(Reason::control_characters, history.directory().title(context.conversation));
+  }
+  message.text = mattermost_text_of(post, TextVersion::for_keys, context, history.directory());
+  if (text.contains("_skin_tone:")) {
+    message.corrected_text = mattermost_text_of(post, TextVersion::corrected, context, history.directory());
+  }
 }
 
 void add_mattermost_reactions(const Json& post, Message& message, History& history) {
@@ -192,9 +207,9 @@ Result<AddedPost> add_post(const Json& post, const AddedPost& thread, const Post
                   .author = author_of_post(post, context, history.directory()),
                   .sent_at_unix_us = std::max(sent_at_unix_us, thread.sent_at_unix_us),
                   .edited_at_unix_us = time_member_us(post, "edit_at"),
-                  .text = mattermost_text_of(post, context, history),
                   .thread_key = thread.key,
                   .is_pinned = flag_member(post, "is_pinned")};
+  add_mattermost_text(post, context, message, history);
   add_mattermost_reactions(post, message, history);
   history.report().add(Reason::unsupported, "bookmark of a message", list_member(post, "flagged_by").size());
   if (const Status attached = attach_mattermost_files(post, context, message, history.report()); !attached) {

@@ -31,7 +31,7 @@ std::size_t shortcode_length(std::string_view text) {
 
 // Converts the shortcode at the start of `text`, together with a skin tone that follows it, and appends the
 // result to `out`. Returns the number of bytes consumed, or 0 if `text` does not start with a shortcode.
-std::size_t append_shortcode(std::string_view text, std::string& out) {
+std::size_t append_shortcode(std::string_view text, EmojiFinder find, std::string& out) {
   std::size_t length = shortcode_length(text);
   if (length == 0) {
     return 0;
@@ -39,7 +39,7 @@ std::size_t append_shortcode(std::string_view text, std::string& out) {
   if (text.substr(length).starts_with(kSkinTonePrefix)) {
     length += shortcode_length(text.substr(length));
   }
-  out += find_emoji(text.substr(1, length - 2)).value_or(text.substr(0, length));
+  out += find(text.substr(1, length - 2)).value_or(text.substr(0, length));
   return length;
 }
 
@@ -57,14 +57,17 @@ std::optional<std::string_view> find_emoji(std::string_view name) {
   return has_valid_tone ? find_in_emoji_table(name.substr(0, split)) : std::nullopt;
 }
 
-std::string replace_shortcodes(std::string_view text) {
+std::string replace_shortcodes(std::string_view text) { return replace_shortcodes_with(text, find_emoji); }
+
+std::string replace_shortcodes_with(std::string_view text, EmojiFinder find) {
   if (!text.contains(':')) {
     return std::string(text);
   }
   std::string replaced;
   bool may_start_shortcode = true;
   while (!text.empty()) {
-    std::size_t length = may_start_shortcode && text.front() == ':' ? append_shortcode(text, replaced) : 0;
+    std::size_t length =
+        may_start_shortcode && text.front() == ':' ? append_shortcode(text, find, replaced) : 0;
     if (length == 0) {
       // Copy one byte, or the whole rest of a URL.
       length = text.starts_with("://") ? std::min(text.find_first_of(" \t\n"), text.size()) : 1;
