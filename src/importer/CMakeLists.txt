@@ -14,6 +14,7 @@ parley_library(parley_importer
     history/message_spool.cc
     history/names.cc
     history/text_splitting.cc
+    mattermost/mattermost_attachment.cc
     mattermost/mattermost_export.cc
     mattermost/mattermost_post.cc
     model/report.cc

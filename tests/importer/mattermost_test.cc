@@ -178,5 +178,29 @@ TEST_F(MattermostTest, EmojiWithASkinToneIsConvertedWithoutChangingAKey) {
   EXPECT_EQ(messages_.at(1).key, fmt::format("1:ann#{:08x}", base::crc32c("ann\n\n:+1_medium_skin_tone:")));
 }
 
+TEST_F(MattermostTest, AttachmentsHoldMarkdown) {
+  ASSERT_EQ(read_records(post(R"json("create_at": 1, "props": {"attachments": [
+      {"pretext": "*New* :tada: in ~town", "color": "good", "title": "Build", "fallback": "summary",
+       "text": "[PR 12](https://a.example/12)", "footer": "ci",
+       "fields": [{"title": "State", "value": "**ok**"}, {"title": "Count", "value": 3},
+                  {"title": "Steps", "value": "- a\n- b"}, null]},
+      {"color": "danger", "text": "## Failed"}, {"fallback": "only this"}, 5]})json")),
+            "");
+  EXPECT_EQ(
+      messages_.at(0).text,
+      "*New* 🎉 in #Town\n🟢 **Build**\n[PR 12](https://a.example/12)\n**State:** **ok**\n**Count:** 3\n"
+      "**Steps:**\n- a\n- b\n*ci*\n\n🔴\n## Failed\n\nonly this");
+}
+
+// Earlier releases read attachments as Slack's mrkdwn, in which "*b*" is bold, and built keys from the
+// result.
+TEST_F(MattermostTest, MarkdownOfAnAttachmentChangesNoKey) {
+  ASSERT_EQ(read_records(post(R"("create_at": 1, "message": "a")") +
+                         post(R"("create_at": 1, "props": {"attachments": [{"text": "*b*"}]})")),
+            "");
+  EXPECT_EQ(messages_.at(1).text, "*b*");
+  EXPECT_EQ(messages_.at(1).key, fmt::format("1:ann#{:08x}", base::crc32c("ann\n\n**b**")));
+}
+
 }  // namespace
 }  // namespace parley::importer

@@ -11,6 +11,7 @@
 #include "chat/model/account_names.h"
 #include "importer/history/message_limits.h"
 #include "importer/history/message_text.h"
+#include "importer/mattermost/mattermost_attachment.h"
 #include "webhooks/markdown/characters.h"
 #include "webhooks/markdown/code_spans.h"
 #include "webhooks/slack/attachments.h"
@@ -101,9 +102,14 @@ std::string mattermost_text_of(const Json& post, TextVersion version, const Post
       text_member(member(post, "props"), "card"));  // Mattermost shows this text in a side panel.
   writer.end_paragraph();
   // Mattermost's bots and webhooks often leave the post's text empty, and put their content into
-  // `attachments`. These are not files, but blocks of formatted text in Slack's format.
+  // `attachments`. These are not files, but blocks of formatted text.
   for (const Json& attachment : list_member(member(post, "props"), "attachments")) {
-    webhooks::write_attachment({writer, webhooks::IdResolver()}, attachment);
+    if (version == TextVersion::corrected) {
+      writer.add_markdown(convert_mattermost_attachment(attachment, convert));
+      writer.end_paragraph();
+    } else {
+      webhooks::write_attachment({writer, webhooks::IdResolver()}, attachment);
+    }
   }
   return std::move(writer).finish().text;
 }
@@ -114,7 +120,7 @@ void add_mattermost_text(const Json& post, const PostContext& context, Message& 
     history.report().add(Reason::control_characters, history.directory().title(context.conversation));
   }
   message.text = mattermost_text_of(post, TextVersion::for_keys, context, history.directory());
-  if (text.contains("_skin_tone:")) {
+  if (text.contains("_skin_tone:") || !list_member(member(post, "props"), "attachments").empty()) {
     message.corrected_text = mattermost_text_of(post, TextVersion::corrected, context, history.directory());
   }
 }
