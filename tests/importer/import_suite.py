@@ -118,7 +118,7 @@ class ImportSuite(ProgramTest):
         self.assert_refused(self.edited(self.zipped(SLACK), lambda _: b"<html>Log in"), "this is not a zip file")
         self.assert_refused(
             self.edited(self.zipped(SLACK, zipfile.ZIP_STORED), lambda data: data.replace(b"Lunch", b'"unch')),
-            "küche/2024-01-01.json: the zip file is damaged here (CRC error)",
+            "küche/2024-01-01.json: this entry of the zip file is damaged (CRC error)",
         )
         self.assert_refused(self.zipped(SLACK | {"users.json": b'[\n{"id": '}), "users.json, line 2: the file ends")
         self.assert_refused(

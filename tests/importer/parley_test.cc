@@ -94,7 +94,7 @@ TEST_F(ParleyFormat, IncompleteOrNewerExportIsRefused) {
   };
   using ::testing::HasSubstr;
   EXPECT_THAT(error_with("parley-export.json", R"({"version": 1, "messages": 2})"),
-              HasSubstr("messages.jsonl: the file has 1 records, but parley-export.json says 2"));
+              HasSubstr("messages.jsonl: the file has 1 record, but parley-export.json expects 2 records"));
   EXPECT_THAT(error_with("people.jsonl", ""), HasSubstr("people.jsonl: the file has 0 records"));
   EXPECT_EQ(error_with("conversations.jsonl", nullptr), "conversations.jsonl is missing");
   EXPECT_THAT(error_with("parley-export.json", R"({"version": 2})"), HasSubstr("use a newer version"));

@@ -49,8 +49,8 @@ TEST_F(SlackTest, ReadsPeopleAndEveryKindOfConversation) {
 
 TEST_F(SlackTest, RefusesAPrivateAndAPublicChannelThatShareAFolder) {
   files_["groups.json"] = R"([{"id": "G1", "name": "general"}])";
-  EXPECT_THAT(read(files_),
-              ::testing::StartsWith("groups.json, line 1: two conversations are named general"));
+  EXPECT_THAT(read(files_), ::testing::StartsWith(
+                                "groups.json, line 1: the conversations C1 and G1 are both named general"));
 }
 
 TEST_F(SlackTest, PrivateConversationsAndTheirNamesStayPrivate) {

@@ -26,8 +26,9 @@ struct ZipEntryReader {
   Result<std::size_t> operator()(std::span<char> buffer) {
     const zip_int64_t count = zip_fread(file.get(), buffer.data(), buffer.size());
     if (count < 0 || std::cmp_greater(count, remaining_bytes)) {
-      return std::unexpected(fmt::format("the zip file is damaged here ({}); download it again",
-                                         count < 0 ? zip_file_strerror(file.get()) : "wrong size"));
+      return std::unexpected(
+          fmt::format("this entry of the zip file is damaged ({}); download the zip file again",
+                      count < 0 ? zip_file_strerror(file.get()) : "wrong size"));
     }
     remaining_bytes -= static_cast<std::uint64_t>(count);
     return static_cast<std::size_t>(count);

@@ -46,8 +46,9 @@ class Directory {
 
   // Returns the person with this key. If the export does not list that person, adds a disabled account.
   PersonId find_or_add_person(const std::string& key);
-  // Returns the direct or group conversation of exactly these people, or no id if the list is empty. If a
-  // group would have too many people or a bot, returns a private room instead.
+  // Returns the direct or group conversation of exactly these people. If a group would have too many people
+  // or a bot, returns a private room instead. If the list is empty, returns an id for which is_none() is
+  // true.
   ConversationId find_or_add_conversation_of(const std::vector<std::string>& person_keys);
   void add_member(ConversationId room, PersonId member, bool is_owner);
   void make_private(ConversationId room);
@@ -66,7 +67,7 @@ class Directory {
   void set_message_keys_name_authors() { message_keys_name_authors_ = true; }
   [[nodiscard]] bool message_keys_name_authors() const { return message_keys_name_authors_; }
 
-  // These return no id if the key is unknown.
+  // If the key is unknown, these functions return an id for which is_none() is true.
   [[nodiscard]] PersonId find_person(std::string_view key) const;
   [[nodiscard]] ConversationId find_conversation(std::string_view key) const;
 

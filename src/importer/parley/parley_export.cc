@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/count_with_noun.h"
 #include "chat/model/file_types.h"
 #include "importer/archive/json_records.h"
 #include "importer/parley/parley_message.h"
@@ -83,11 +84,15 @@ class ParleyExportReader {
         !done) {
       return done;
     }
+    const auto records = [](std::int64_t number) {
+      return base::count_with_noun(static_cast<std::uint64_t>(number), "record");
+    };
     if (!member(manifest_, name).is_null() && integer_member(manifest_, name) != count) {
       return std::unexpected(
-          fmt::format(R"({}: the file has {} records, but {} says {}; get a complete copy of the export, or )"
+          fmt::format(R"({}: the file has {}, but {} expects {}; get a complete copy of the export, or )"
                       R"(correct "{}" in {} if you have edited the file)",
-                      path, count, kParleyManifest, text_member(manifest_, name), name, kParleyManifest));
+                      path, records(count), kParleyManifest, records(integer_member(manifest_, name)), name,
+                      kParleyManifest));
     }
     return {};
   }

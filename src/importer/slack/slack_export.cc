@@ -1,5 +1,7 @@
 #include "importer/slack/slack_export.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <map>
@@ -152,7 +154,8 @@ class SlackExportReader {
   Status add_conversation(const Json& channel, ConversationKind kind) {
     const bool is_room = (kind == ConversationKind::public_room || kind == ConversationKind::private_room) &&
                          !flag_member(channel, "is_im") && !flag_member(channel, "is_mpim");
-    SlackChannel added{.id = is_room ? add_room(channel, kind) : add_direct_conversation(channel)};
+    SlackChannel added{.id = is_room ? add_room(channel, kind) : add_direct_conversation(channel),
+                       .slack_id = text_member(channel, "id")};
     if (added.id.is_none()) {
       return {};
     }
@@ -171,9 +174,13 @@ class SlackExportReader {
       has_folder = has_folder || archive_.find_starting_with(root_ + *folder + "/");
       // Fail if two conversations map to the same folder. A guess could put private messages into a public
       // room.
-      if (channels_by_folder_.try_emplace(root_ + *folder + "/", added).first->second.id != added.id) {
-        return std::unexpected("two conversations are named " + name +
-                               ", so their messages cannot be told apart");
+      const SlackChannel& owner = channels_by_folder_.try_emplace(root_ + *folder + "/", added).first->second;
+      if (owner.id != added.id) {
+        return std::unexpected(
+            fmt::format("the conversations {} and {} are both named {}, so their messages cannot be told "
+                        "apart; rename one "
+                        "of them in Slack and export again",
+                        owner.slack_id, added.slack_id, name));
       }
     }
     if (is_room && !has_folder) {

@@ -13,6 +13,7 @@ namespace parley::importer {
 
 struct SlackChannel {
   ConversationId id;
+  std::string slack_id;  // Such as "C024BE91L".
   std::set<std::string> pinned_keys;
 };
 
