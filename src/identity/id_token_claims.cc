@@ -39,12 +39,18 @@ bool scalar_equals(const Json& scalar, std::string_view value) {
   return (scalar.is_boolean() || scalar.is_number()) && scalar.dump() == value;
 }
 
+// Returns the claim at `path`, or null. A dot either separates two names or is part of a name, as in the
+// client ID "chat.example.org". The whole path is tried as one name first, and then each dot from the left.
 const Json& find_claim(const Json& object, std::string_view path) {
-  const std::size_t dot = path.find('.');
-  if (dot == std::string_view::npos || !object.is_object() || object.contains(path)) {
-    return member(object, path);
+  if (object.is_object() && !object.contains(path)) {
+    for (std::size_t dot = path.find('.'); dot != std::string_view::npos; dot = path.find('.', dot + 1)) {
+      const Json& found = find_claim(member(object, path.substr(0, dot)), path.substr(dot + 1));
+      if (!found.is_null()) {
+        return found;
+      }
+    }
   }
-  return find_claim(member(object, path.substr(0, dot)), path.substr(dot + 1));
+  return member(object, path);
 }
 
 // Returns true if the claim `email_verified` is false. Some providers send this boolean as a string.

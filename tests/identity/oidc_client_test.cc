@@ -272,7 +272,10 @@ TEST_F(Oidc, DropsAnUnverifiedEmailAddress) {
 
 TEST_F(Oidc, MatchesClaimsByNameOrPath) {
   claims.update(Json::parse(R"({"groups": ["staff", 7], "admin": true, "a.b": "literal",
-                                "a": {"b": "nested", "roles": ["owner"]}})"));
+                                "a": {"b": "nested", "roles": ["owner"]},
+                                "resource_access": {"chat": {"roles": ["guest"]},
+                                                    "chat.example.org": {"roles": ["admin"]}},
+                                "x": {"y": {"z": "short"}}, "x.y": {"z": "long", "w": "only"}})"));
   const Identity person = redeem().value();
   EXPECT_TRUE(person.has_claim("groups", "staff"));
   EXPECT_TRUE(person.has_claim("groups", "7"));
@@ -283,6 +286,13 @@ TEST_F(Oidc, MatchesClaimsByNameOrPath) {
   EXPECT_FALSE(person.has_claim("groups", "Staff"));
   EXPECT_FALSE(person.has_claim("missing", "null"));
   EXPECT_FALSE(person.has_claim("admin.x", "true"));
+  // A name in a path may contain dots. If several paths lead to a claim, the shorter first name wins.
+  EXPECT_TRUE(person.has_claim("resource_access.chat.example.org.roles", "admin"));
+  EXPECT_FALSE(person.has_claim("resource_access.chat.example.org.roles", "guest"));
+  EXPECT_FALSE(person.has_claim("resource_access.chat.roles", "admin"));
+  EXPECT_TRUE(person.has_claim("x.y.w", "only"));
+  EXPECT_TRUE(person.has_claim("x.y.z", "short"));
+  EXPECT_FALSE(person.has_claim("x.y.z", "long"));
 }
 
 TEST_F(Oidc, HandlesDamagedResponses) {
