@@ -40,6 +40,27 @@ TEST(PlainText, KeepsTextThatOnlyResemblesMarkup) {
   }
 }
 
+TEST(PlainText, KeepsMarkersInsideWordsOfOtherScripts) {
+  for (const char* body : {"отчёт_за_март.xlsx", "会议_记录_最终.docx", "长*宽*高", "好的~~谢谢~~",
+                           "好的！~~谢谢~~", "цена*число*дни", "café_menu_été", "_отчёт_за", "_会议_记录"}) {
+    EXPECT_EQ(plain_text(body), body);
+  }
+}
+
+TEST(PlainText, RemovesEmphasisInOtherScripts) {
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {"请在**周五之前**交报告", "请在周五之前交报告"},
+      {"これは**「重要」**です。*注意*して", "これは「重要」です。注意して"},
+      {"这是~~错误~~内容，那是~~错误~~。", "这是错误内容，那是错误。"},
+      {"「_重要_」", "「重要」"},
+      {"«_очень_» —*важно* _отчёт_за_март_", "«очень» —важно отчёт_за_март"},
+      {"🎉**done** ✅~~todo~~", "🎉done ✅todo"},
+  };
+  for (const auto& [body, text] : cases) {
+    EXPECT_EQ(plain_text(body), text);
+  }
+}
+
 TEST(PlainText, ShowsAWebhooksLiteralTextWithoutItsWordJoiners) {
   EXPECT_EQ(plain_text("*\u2060not emphasized* @\u2060ann"), "*not emphasized* @ann");
   EXPECT_EQ(plain_text("\u2060> not quoted"), "> not quoted");

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text/ascii.h"
+#include "base/text/link_syntax.h"
 #include "base/text/utf8.h"
 #include "service/markdown/chat_dialect.h"
 #include "service/markdown/inline_markup.h"
@@ -26,6 +27,28 @@ std::size_t skip_characters(std::string_view text, std::string_view characters, 
   return std::min(text.find_first_not_of(characters, from), text.size());
 }
 
+// The next four functions approximate the Unicode properties that web/src/ui/text/inline_rules.ts uses.
+bool is_cjk_punctuation(char32_t c) { return (c >= 0x3001 && c <= 0x303f) || (c >= 0xff01 && c <= 0xff65); }
+
+// Whether `c` is a letter of a script in which an emphasized word may have no spaces around it: Thai, Hangul,
+// Hiragana, Katakana or Han.
+bool is_unspaced_letter(char32_t c) {
+  return (c >= 0xe00 && c <= 0xe7f) || (c >= 0x3040 && c <= 0x9fff) || (c >= 0xac00 && c <= 0xd7ff);
+}
+
+bool is_unspaced(char32_t c) { return is_unspaced_letter(c) || is_cjk_punctuation(c); }
+
+// Whether `c` is a non-ASCII letter of a script that puts spaces between words, such as Latin or Cyrillic.
+bool is_spaced_letter(char32_t c) {
+  constexpr std::u32string_view kArabicAndIndicPunctuation = U"\u060c\u061b\u061f\u06d4\u0964\u0965";
+  return c >= 0xc0 && c <= 0x1fff && !is_unspaced_letter(c) && !kArabicAndIndicPunctuation.contains(c);
+}
+
+// Returns the character that ends before `line[at]`, or a space at the start of the line.
+char32_t code_point_before(std::string_view line, std::size_t at) {
+  return at == 0 ? U' ' : base::code_point_at(line, base::prefix_of_whole_characters(line, at - 1).size());
+}
+
 // A run of equal emphasis markers, such as "**".
 struct MarkerRun {
   char marker = '*';
@@ -34,14 +57,31 @@ struct MarkerRun {
   [[nodiscard]] std::size_t length() const { return end - start; }
 };
 
-// Parley's emphasis must surround whole words, so "2*3*4", "*.o" and "snake_case" contain none. As an
-// exception, emphasis may begin after any non-ASCII character, because some languages put no spaces between
-// words.
+// Whether `run` may open emphasis directly after a Chinese, Japanese, Korean or Thai character. In such text,
+// underscores join the parts of a file's name, single asterisks around one character mean multiplication, and
+// tildes at the end of a phrase soften its tone.
+bool may_open_in_unspaced_text(std::string_view line, const MarkerRun& run) {
+  const std::size_t next = std::min(line.find(run.marker, run.end), line.size());
+  if (run.marker == '*') {
+    return run.length() > 1 || base::count_characters(line.substr(run.end, next - run.end)) > 1;
+  }
+  return run.marker == '~' && line.substr(next).starts_with("~~") &&
+         is_unspaced(base::code_point_at(line, next + 2));
+}
+
+// Parley's emphasis must surround whole words, so "2*3*4", "*.o" and "snake_case" contain none. Languages
+// that put no spaces around words are an exception.
 bool may_open_emphasis(std::string_view line, const MarkerRun& run) {
   const std::string_view after = line.substr(run.end);
   const char before = run.start == 0 ? ' ' : line[run.start - 1];
   if (after.empty() || is_space_or_control(after.front()) || after.starts_with(kWordJoiner) ||
       (static_cast<unsigned char>(before) < 0x80 && !std::string_view(" \t([{\"'*_~").contains(before))) {
+    return false;
+  }
+  constexpr std::u32string_view kOpeningBrackets = U"〈《「『【〔（［｛";
+  const char32_t previous = code_point_before(line, run.start);
+  if (is_spaced_letter(previous) || (is_unspaced(previous) && !kOpeningBrackets.contains(previous) &&
+                                     !may_open_in_unspaced_text(line, run))) {
     return false;
   }
   if (run.marker == '_') {
@@ -57,6 +97,10 @@ bool may_open_emphasis(std::string_view line, const MarkerRun& run) {
 
 bool may_close_emphasis(std::string_view line, const MarkerRun& run) {
   const std::string_view after = line.substr(run.end);
+  const char32_t next = base::code_point_at(line, run.end);
+  if (run.marker == '_' && (is_spaced_letter(next) || is_unspaced_letter(next))) {
+    return false;
+  }
   return run.start > 0 && !is_space_or_control(line[run.start - 1]) && !after.starts_with(kWordJoiner) &&
          (after.empty() || !base::is_ascii_alphanumeric(after.front())) &&
          (run.marker == '*' || run.length() == (run.marker == '~' ? 2U : 1U));
