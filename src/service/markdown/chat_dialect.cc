@@ -27,7 +27,7 @@ bool follows_word(std::string_view line, std::size_t at) {
     return base::is_ascii_alphanumeric(line[at - 1]);
   }
   const char32_t letter = base::code_point_at(line, at - 2);
-  return is_accented_letter_at(line, at - 2) || (letter >= 0x400 && letter <= 0x4ff);
+  return (letter >= 0xc0 && letter <= 0x24f) || (letter >= 0x400 && letter <= 0x4ff);
 }
 
 std::size_t marker_run_end(std::string_view text, std::size_t start) {
@@ -210,7 +210,8 @@ std::size_t url_length_at(std::string_view line, std::size_t at) {
 
 bool is_accented_letter_at(std::string_view text, std::size_t at) {
   const char32_t letter = base::code_point_at(text, at);
-  return letter >= 0xc0 && letter <= 0x24f;
+  return (letter >= 0xc0 && letter <= 0x24f) || (letter >= 0x300 && letter <= 0x36f) ||
+         (letter >= 0x1e00 && letter <= 0x1eff);
 }
 
 }  // namespace parley::service

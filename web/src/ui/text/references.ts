@@ -18,7 +18,8 @@ const kUrlChar =
 // "www.example.com|@ann".
 const kUrl = `${kUrlStart.source}${kUrlChar}*(?:\\|(?!${kUrlChar}*@)${kUrlChar}*)*`;
 const kReference = new RegExp(`@[\\w.-]*|${kUrl}`, 'gu');
-const kAccentedLetter = /[\u00c0-\u024f]/u;
+// Matches a combining accent or an accented Latin letter.
+const kAccentedLetter = /[\u0300-\u036f\u00c0-\u024f\u1e00-\u1eff]/u;
 
 // Whether the "@" at index `at` can start a mention. After an ASCII letter, a digit, a slash or one of "_.-",
 // an "@" normally belongs to an email address or a path, so it does not start a mention. The two exceptions
