@@ -144,6 +144,13 @@ std::optional<std::size_t> find_code_span_end(std::string_view line, std::size_t
   return std::nullopt;
 }
 
+// Whether the label of a named link ends at `text[at]`, and the link's destination follows. In a webhook's
+// literal text, webhooks/markdown/escaping.cc separates exactly these "](" with a word joiner. A URL in such
+// text therefore never ends early, which would turn an unescaped "@" in the URL into a mention.
+bool ends_label(std::string_view text, std::size_t at) {
+  return text.substr(at).starts_with("](") && base::starts_with_link_scheme(text.substr(at + 2));
+}
+
 }  // namespace
 
 std::vector<std::string_view> lines_outside_code_blocks(std::string_view body) {
@@ -201,9 +208,14 @@ std::size_t url_length_at(std::string_view line, std::size_t at) {
       !(base::starts_with_link_scheme(rest) || base::starts_with_ignoring_case(rest, "www."))) {
     return 0;
   }
+  const bool is_destination = at >= 2 && ends_label(line, at - 2);
+  int open_parentheses = 0;
   std::size_t length = 0;
-  while (length < rest.size() && base::continues_url(rest, length)) {
-    ++length;
+  for (; length < rest.size() && base::continues_url(rest, length) && !ends_label(rest, length); ++length) {
+    open_parentheses += (rest[length] == '(' ? 1 : 0) - (rest[length] == ')' ? 1 : 0);
+    if (is_destination && open_parentheses < 0) {
+      break;
+    }
   }
   return length;
 }

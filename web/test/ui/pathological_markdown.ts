@@ -41,7 +41,7 @@ const kPieces = [
     ' ',
   ],
   ...['|', '|a\n', '|a|\n|-|\n\n', '@a ', '@a/', '@', '#a ', '#', '<a ', '&a', '\u202e', 'e\u0301\u0301'],
-  ...['http://', 'http://a ', 'http://a)', 'www.', 'www.a_ ', 'mailto:'],
+  ...['http://', 'http://a ', 'http://a)', '[a](http://a)', 'www.', 'www.a_ ', 'mailto:'],
 ];
 
 export const kPathologicalTexts: Readonly<Record<string, string>> = {

@@ -1,6 +1,7 @@
 // Finds the mentions in a text, and the places where a URL may be. The node applies the same rules in
 // src/service/markdown and src/base/text/link_syntax.h. The node and the web app are both tested against
 // tests/service/mention_examples.json.
+import { matchesAt } from './code_ranges';
 
 export interface Reference {
   readonly kind: 'mention' | 'url'; // The text of a 'url' includes any punctuation that follows the URL.
@@ -8,15 +9,20 @@ export interface Reference {
   readonly text: string;
 }
 
-export const kUrlStart = /(?<![a-zA-Z\d])(?:[hH][tT]{2}[pP][sS]?:\/\/|[mM][aA][iI][lL][tT][oO]:|[wW]{3}\.)/u;
+const kScheme = /(?:[hH][tT]{2}[pP][sS]?:\/\/|[mM][aA][iI][lL][tT][oO]:)/u.source;
+export const kUrlStart = new RegExp(String.raw`(?<![a-zA-Z\d])(?:${kScheme}|[wW]{3}\.)`, 'u');
+// Matches where the label of a named link ends and its destination follows.
+const kLabelEnd = new RegExp(String.raw`\]\(${kScheme}`, 'uy');
 // A URL ends at spaces, double quotation marks, directional controls, and common Arabic and CJK punctuation.
 const kUrlChar =
   /[^\p{Cc} "<>`|\u00a0«»\u060c\u061b\u2000-\u200b\u200e\u200f\u201c-\u201e\u2026-\u202f\u2066-\u2069\u3000-\u3004\u3008-\u303f\uff01-\uff0f\uff1a-\uff1f\ufdd0\ufdd1]/u
     .source;
+// A URL also ends where the label of a named link ends.
+const kUrlPart = `(?:(?!${kLabelEnd.source})${kUrlChar})*`;
 // A "|" may be part of the URL, or may end a table cell. The URL continues after a "|" only if the
 // continuation contains no "@". Otherwise the URL could swallow a mention in the next cell, as in
 // "www.example.com|@ann".
-const kUrl = `${kUrlStart.source}${kUrlChar}*(?:\\|(?!${kUrlChar}*@)${kUrlChar}*)*`;
+const kUrl = `${kUrlStart.source}${kUrlPart}(?:\\|(?!${kUrlPart}@)${kUrlPart})*`;
 const kReference = new RegExp(`@[\\w.-]*|${kUrl}`, 'gu');
 // Matches a combining accent or an accented Latin letter.
 const kAccentedLetter = /[\u0300-\u036f\u00c0-\u024f\u1e00-\u1eff]/u;
@@ -31,15 +37,30 @@ export function mayStartMention(text: string, at: number, previousMentionEnd: nu
   return before === '.' ? text[at - 2] === '.' : !/\w/u.test(before);
 }
 
+// Returns the part of `url` before the parenthesis that closes a named link. Pairs of parentheses belong to
+// the link's destination.
+function destinationIn(url: string): string {
+  let depth = 0;
+  for (let at = 0; at < url.length; at += 1) {
+    if (url[at] === '(') depth += 1;
+    else if (url[at] === ')' && --depth < 0) return url.slice(0, at);
+  }
+  return url;
+}
+
 // Returns the mentions and possible URLs in `text`, even if they are inside code or inside a named link. The
 // Markdown parser later skips the references in those two places.
 export function findReferences(text: string): Reference[] {
   const references: Reference[] = [];
   let previousEnd = -1;
-  for (const { 0: found, index: start } of text.matchAll(kReference)) {
+  kReference.lastIndex = 0;
+  for (let match = kReference.exec(text); match; match = kReference.exec(text)) {
+    const { 0: found, index: start } = match;
     const end = start + found.length;
     if (!found.startsWith('@')) {
-      references.push({ kind: 'url', start, text: found });
+      const url = start >= 2 && matchesAt(kLabelEnd, text, start - 2) ? destinationIn(found) : found;
+      references.push({ kind: 'url', start, text: url });
+      kReference.lastIndex = start + url.length;
     } else if (
       found.length > 1 &&
       !kAccentedLetter.test(text.charAt(end)) &&
