@@ -9,7 +9,7 @@ import type { Page } from '@playwright/test';
 import { kParleyd } from '../e2e-node/node_process';
 import { totpCode } from '../e2e-node/totp';
 import { AdminService, LoginService } from '../src/gen/parley/v1/on_demand_pb';
-import { choose, expectAccessible, fill, managePerson, press } from './support/actions';
+import { choose, expectAccessible, fill, holdCalls, managePerson, press } from './support/actions';
 import { addAuthenticator, logInWithSso, test } from './support/login_test';
 import { expect, freshName } from './support/test';
 import { until } from './support/wait';
@@ -67,7 +67,16 @@ test('codes from an authenticator app and recovery codes work once across all no
   expect((await settings.locator('code').innerText()).replaceAll(' ', '')).toBe(secret);
   await verify(page, totpCode(secret, 3_600));
   await expect(page.getByRole('alert')).toContainText('code');
-  await verify(page, totpCode(secret));
+  await test.step('the dialog stays open while the code is being verified', async () => {
+    const release = await holdCalls(page, 'AddSecondFactor');
+    await verify(page, totpCode(secret));
+    const setup = page.getByRole('dialog', { name: 'Set up an authenticator app' });
+    for (let count = 0; count < 3; ++count) await page.keyboard.press('Escape');
+    await expect(setup.getByRole('status')).toContainText('still in progress');
+    await press(setup, 'Cancel');
+    await press(setup, 'Close');
+    release();
+  });
   await expectCodesStayOpen(page);
   await expectAccessible(codeList(page).first());
   const download = page.waitForEvent('download');
@@ -147,6 +156,16 @@ test('a passkey is added, used and removed', async ({ open, person }) => {
   await press(settings, 'Add passkey');
   await press(page, 'Create passkey');
   await expectAccessible(page.getByText('This device already has a passkey'));
+  await test.step('a passkey prompt that never ends keeps the dialog open only for a limited time', async () => {
+    await page.clock.install();
+    await page.evaluate(() => (navigator.credentials.create = () => new Promise(() => undefined)));
+    await press(page, 'Create passkey');
+    await press(page, 'Cancel');
+    const notice = page.getByText('still in progress');
+    await expectAccessible(notice);
+    await page.clock.fastForward(10_000);
+    await expect(notice).toBeHidden();
+  });
   await press(page, 'Cancel');
   await press(settings, 'Log out');
   await chat.logIn(ann.name);

@@ -132,6 +132,13 @@ test('with single sign-on, an action continues for the same person only, and the
     await logInWithSso(page);
   };
   await chat.visit('#/device');
+  await test.step('Escape closes the login dialog, although the form below it is still busy', async () => {
+    await fill(page, 'Code', userCode);
+    await press(page, 'Approve login');
+    await expect(page.getByRole('dialog', { name: "Confirm it's you" })).toBeVisible();
+    await page.keyboard.press('Escape');
+    await expect(page.getByRole('alert')).toContainText('Nothing was changed');
+  });
   provider.identity = newIdentity();
   await approve();
   await expectAccessible(page.getByText('as someone else'));

@@ -12,6 +12,14 @@ export const choose = (within: Page | Locator, name: string): Promise<void> =>
 export const fill = (within: Page | Locator, label: string, text: string): Promise<void> =>
   within.getByLabel(label, { exact: true }).fill(text);
 
+// Delays the page's calls of an API method until the returned function is called.
+export async function holdCalls(page: Page, method: string): Promise<() => void> {
+  let release = (): void => undefined;
+  const released = new Promise<void>((resolve) => (release = resolve));
+  await page.route(`**/${method}`, (route) => released.then(() => route.continue()));
+  return release;
+}
+
 export async function openManage(page: Page, tab: string): Promise<Locator> {
   await press(page, 'Manage');
   const manage = page.getByRole('dialog', { name: 'Manage this chat' });

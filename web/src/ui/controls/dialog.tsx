@@ -35,20 +35,28 @@ function focusedAndAncestors(): HTMLElement[] {
   return elements;
 }
 
-// Holds the function that the surrounding dialog calls instead of closing, if there is such a function.
-const InsteadOfClosing = createContext<{ current: (() => void) | undefined } | undefined>(undefined);
+// Holds the function that a dialog calls instead of closing, if there is such a function.
+interface CloseOverride {
+  current: (() => void) | undefined;
+}
 
-// Keeps the surrounding dialog open while the calling component is shown. Escape and the Close button call `warn`
-// instead of closing the dialog. Does nothing outside a dialog.
-export function useKeepDialogOpen(warn: () => void): void {
+const InsteadOfClosing = createContext<CloseOverride | undefined>(undefined);
+
+// Has one entry for each open dialog. The last entry belongs to the topmost dialog.
+let openDialogs: readonly CloseOverride[] = [];
+
+// Keeps the surrounding dialog open while the calling component is shown and `warn` is defined. Escape and the Close
+// button call `warn` instead of closing the dialog. Does nothing outside a dialog.
+export function useKeepDialogOpen(warn: (() => void) | undefined): void {
   const insteadOfClosing = useContext(InsteadOfClosing);
   useLayoutEffect(() => {
-    if (!insteadOfClosing) return undefined;
+    if (!insteadOfClosing || !warn) return undefined;
     // Browsers let a page cancel the dialog's `cancel` event only once in a row, so cancel the key press itself.
     const onKeyDown = (event: KeyboardEvent): void => {
       // The app's shortcuts, such as Ctrl-K, would replace the dialog. The browser's own shortcuts still work.
       if (event.ctrlKey || event.metaKey) event.stopPropagation();
-      if (event.key !== 'Escape') return;
+      // Escape must still close another dialog that has opened on top of this dialog.
+      if (event.key !== 'Escape' || openDialogs.at(-1) !== insteadOfClosing) return;
       event.preventDefault();
       warn();
     };
@@ -82,9 +90,11 @@ export function Dialog({
     const [before, ...ancestors] = focusedAndAncestors();
     const dialog = element.current;
     dialog?.showModal();
+    openDialogs = [...openDialogs, insteadOfClosing];
     if (dialog && near) placeNear(dialog, near);
     dialog?.querySelector<HTMLElement>('[data-first-focus]')?.focus();
     return () => {
+      openDialogs = openDialogs.filter((each) => each !== insteadOfClosing);
       dialog?.close();
       // The previously focused element may have been removed meanwhile, for example together with a deleted message.
       if (before?.isConnected) before.focus();
