@@ -331,6 +331,10 @@ test('people and rooms have pictures, and a file can be deleted', async ({ open,
   // Wait for the commit, because the list "Your uploads" loads only once and could otherwise miss this file.
   await anns.expectCommitted('soon gone');
   await button(page, 'Members and details').click();
+  // The browser fires this event when the user dismisses the file picker. Playwright cannot dismiss the picker.
+  const details = page.getByRole('dialog');
+  await details.locator('input[type=file]').dispatchEvent('cancel', { bubbles: true });
+  await expect(details).toBeVisible();
   await anns.attach(picture, 'Add a picture');
   await expect(bens.room('gallery').locator('img')).toHaveJSProperty('naturalWidth', 256);
   await page.keyboard.press('Escape');

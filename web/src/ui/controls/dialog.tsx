@@ -107,6 +107,8 @@ export function Dialog({
       class={name}
       {...(bare ? { 'aria-label': title } : { 'aria-labelledby': titleId })}
       onCancel={(event) => {
+        // A file input also fires `cancel` when the user dismisses its picker, and that event bubbles.
+        if (event.target !== element.current) return;
         event.preventDefault();
         requestClose();
       }}
