@@ -1,6 +1,7 @@
 // Follows an admin and an invited user from the invitation to the audit log.
 import type { Locator, Page } from '@playwright/test';
 
+import { holdCalls } from './support/actions';
 import { Api } from './support/api';
 import { audit } from './support/axe';
 import { expect, test } from './support/test';
@@ -29,11 +30,26 @@ test('an admin invites a user, resets the password, disables the account, and se
     return page.evaluate(() => navigator.clipboard.readText());
   };
   await press(page, 'Invite people');
-  await choose(manage, 'Invited people');
-  await expect(manage).toContainText('only with an invitation link');
-  await press(manage, 'Create link');
-  await press(manage, 'Revoke');
-  await expect(manage).toContainText('No active links.');
+  await test.step('a policy that is chosen while another is being saved takes effect', async () => {
+    const release = await holdCalls(page, 'SetRegistration');
+    await choose(manage, 'No one');
+    await page.keyboard.press('ArrowLeft');
+    release();
+    await expect(manage).toContainText('only with an invitation link');
+  });
+
+  await test.step('two links are revoked in quick succession, and a double click counts once', async () => {
+    const revoke = manage.getByRole('button', { name: 'Revoke' });
+    for (const count of [1, 2]) {
+      await press(manage, 'Create link');
+      await expect(revoke).toHaveCount(count);
+    }
+    const release = await holdCalls(page, 'RevokeLink');
+    await revoke.first().dblclick();
+    await revoke.last().click();
+    release();
+    await expect(manage).toContainText('No active links.');
+  });
   await press(manage, 'Create link');
   const invitation = await copied();
 
@@ -52,9 +68,12 @@ test('an admin invites a user, resets the password, disables the account, and se
 
   await test.step('other sessions are ended', async () => {
     const elsewhere = await Api.logIn(cluster.origin(1), 'li.wei', 'soon to be forgotten');
-    await Api.logIn(cluster.origin(1), 'li.wei', 'soon to be forgotten');
+    for (let count = 0; count < 2; ++count)
+      await Api.logIn(cluster.origin(1), 'li.wei', 'soon to be forgotten');
     const settings = await guest.openSettings();
-    await press(settings, 'End session');
+    const release = await holdCalls(guest.page, 'EndSessions');
+    for (const row of [0, 1]) await settings.getByRole('button', { name: 'End session' }).nth(row).click();
+    release();
     await expect(settings.getByRole('listitem')).toHaveCount(2);
     await press(settings, 'End all other sessions');
     await expect(settings.getByRole('listitem')).toHaveText([/on Linux.*This device/]);
@@ -103,7 +122,10 @@ test('an admin invites a user, resets the password, disables the account, and se
     /reset link for li.wei/,
     /an invitation/,
     /revoked link/,
+    /revoked link/,
+    /an invitation/,
     /an invitation/,
     /to invited people/,
+    /closed registration/,
   ]);
 });

@@ -62,7 +62,7 @@ function DeviceList({ push, sessions }: { readonly push: Push; readonly sessions
     );
   };
   const endSession = ({ sessionId }: PushDevice): void => {
-    run(() => endOwnSessions(sessionId), sessions.changed);
+    run(() => endOwnSessions(sessionId), sessions.changed, sessionId);
   };
   return (
     <>

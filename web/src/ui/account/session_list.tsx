@@ -30,7 +30,7 @@ export function Sessions({ of, changes }: { readonly of?: Person; readonly chang
   const { run, finishedCount, problem } = useAction();
   const { endOwnSessions, loginDialog } = useEndOwnSessions();
   const end = (id = ''): void => {
-    run(() => (of ? access.endSessions(of, id) : endOwnSessions(id)), changes?.changed);
+    run(() => (of ? access.endSessions(of, id) : endOwnSessions(id)), changes?.changed, id);
   };
   useResumed('end_sessions', (id) => {
     if (!of) end(id);

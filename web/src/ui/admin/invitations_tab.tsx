@@ -119,7 +119,7 @@ function useRegistrationPolicy(admin: Admin) {
         chosen={registration}
         choose={(chosen) => {
           setRegistration(chosen);
-          setting.run(() => admin.setRegistration(chosen));
+          setting.run(() => admin.setRegistration(chosen), undefined, chosen);
         }}
       />
       <p role="status">
@@ -196,6 +196,7 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
       () => {
         if (createdLink?.id === id) setCreatedLink(undefined);
       },
+      id,
     );
   };
   return (

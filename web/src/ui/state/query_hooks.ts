@@ -18,24 +18,40 @@ export function useQuery<T>(load: () => Promise<T> | undefined, deps: readonly u
   return result;
 }
 
-// Runs one action at a time. `finishedCount` counts the finished actions, including failed ones. Views use it
-// as a dependency, to reload the data that an action may have changed.
+interface PendingAction {
+  readonly key: unknown;
+  readonly start: () => void;
+}
+
+// Runs one action at a time. An action that is requested while another is pending is ignored, so that a double
+// click acts only once. If the caller passes a `key` that differs from the key of the last pending action, such as
+// the id of another row, the new action waits for its turn instead. A failure discards the waiting actions.
+//
+// `finishedCount` increases whenever the last pending action has finished or an action has failed. Views use it as
+// a dependency, to reload the data that the actions may have changed.
 export function useAction() {
-  const busy = useRef(false);
+  const pending = useRef<PendingAction[]>([]); // The first action is running, and the others are waiting.
   const [ended, setEnded] = useState<{ readonly finishedCount: number; readonly problem?: string }>({
     finishedCount: 0,
   });
-  const run = <T>(act: () => Promise<Outcome<T>>, then?: (value: T) => void): void => {
-    if (busy.current) return;
-    busy.current = true;
-    void act().then((outcome) => {
-      busy.current = false;
-      setEnded(({ finishedCount }) => ({
-        finishedCount: finishedCount + 1,
-        ...(!outcome.ok && { problem: outcome.message }),
-      }));
-      if (outcome.ok) then?.(outcome.value);
-    });
+  const run = <T>(act: () => Promise<Outcome<T>>, then?: (value: T) => void, key?: unknown): void => {
+    const last = pending.current.at(-1);
+    if (last && last.key === key) return;
+    const start = (): void => {
+      void act().then((outcome) => {
+        pending.current = outcome.ok ? pending.current.slice(1) : [];
+        const [next] = pending.current;
+        if (!next)
+          setEnded(({ finishedCount }) => ({
+            finishedCount: finishedCount + 1,
+            ...(!outcome.ok && { problem: outcome.message }),
+          }));
+        if (outcome.ok) then?.(outcome.value);
+        next?.start();
+      });
+    };
+    pending.current.push({ key, start });
+    if (!last) start();
   };
   return { ...ended, run };
 }
