@@ -31,6 +31,7 @@ test('an admin sets up the provider, and a first login creates an account and op
   await press(manage, 'Turn off…');
   await press(manage, 'Turn off');
   await expect(manage).toContainText('Set up single sign-on first.');
+  await expect(manage.getByLabel('Issuer URL')).toHaveValue('');
   await expect(manage.getByRole('group', { name: 'Redirect URI' }).locator('code')).toHaveText(`${origin}/`);
   await fill(manage, 'Issuer URL', `${provider.issuer}/`);
   await fill(manage, 'Client ID', kClientId);

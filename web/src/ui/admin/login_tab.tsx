@@ -1,5 +1,5 @@
 // The admin's "Login" tab: the login policy and the single sign-on provider.
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { failure } from '../../model/common/outcomes';
 import type { Admin } from '../../model/contract/accounts';
 import type { LoginSettings, SsoProvider } from '../../model/contract/logins';
@@ -230,7 +230,14 @@ function ProviderSection(props: SectionProps) {
     settings: { provider },
     changed,
   } = props;
-  const { run, problem, finishedCount } = useAction();
+  const { run, problem } = useAction();
+  // A new key empties the form, once the reloaded settings have no provider. The key does not change when a provider
+  // is added, so that the form keeps the focus and its "Saved." status.
+  const [formKey, setFormKey] = useState(0);
+  const isOff = !provider;
+  useLayoutEffect(() => {
+    if (isOff) setFormKey((key) => key + 1);
+  }, [isOff]);
   return (
     <section class="section">
       <h3>Single sign-on</h3>
@@ -254,7 +261,7 @@ function ProviderSection(props: SectionProps) {
       </div>
       <ErrorNotice text={problem} />
       <WithLogins>{({ redirectUri }) => <RedirectUri uri={redirectUri} />}</WithLogins>
-      <ProviderForm key={finishedCount} {...props} />
+      <ProviderForm key={formKey} {...props} />
     </section>
   );
 }
