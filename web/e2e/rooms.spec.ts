@@ -2,6 +2,7 @@
 import type { Locator, Page } from '@playwright/test';
 
 import { AccountService, MessageService } from '../src/gen/parley/v1/api_pb';
+import { holdCalls } from './support/actions';
 import { Api } from './support/api';
 import { audit } from './support/axe';
 import { ChatPage } from './support/chat_page';
@@ -81,7 +82,17 @@ test('a team sets up display names, a room and its members, and gets mentions an
     .toBe(true);
   await button(page, 'Members and details').click();
   await page.getByLabel('Room name').fill('kitchen');
-  await button(page, 'Save changes').click();
+  await test.step('text that is typed during a save is kept', async () => {
+    const release = await holdCalls(page, 'UpdateRoom');
+    await button(page, 'Save changes').click();
+    await page.getByLabel('Topic').fill('Coffee and cake');
+    release();
+    await expect(dialog(annas)).toHaveAccessibleName(/kitchen/);
+    await expect(page.getByLabel('Topic')).toHaveValue('Coffee and cake');
+    await button(page, 'Save changes').click();
+    await expect(button(page, 'Save changes')).toBeDisabled();
+    await expect(dialog(annas).getByText('Coffee and cake')).toBeVisible();
+  });
   await button(page, /^ben Online/).click();
   await expectAccessible(annas);
   await button(page, 'Remove from room').click();

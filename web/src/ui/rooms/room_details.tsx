@@ -16,6 +16,13 @@ import { MuteSwitch } from './conversation_controls';
 import { RoomFields } from './room_browser';
 import { Members } from './room_members';
 
+// Returns the fields of `edited` whose values differ from those in `saved`.
+function unsavedFields(edited: Partial<RoomSettings>, saved: Partial<RoomSettings>): Partial<RoomSettings> {
+  return Object.fromEntries(
+    Object.entries(edited).filter(([field, value]) => value !== saved[field as keyof RoomSettings]),
+  );
+}
+
 function OwnerSettings({ room }: { readonly room: Room }) {
   const { rooms } = useTeam();
   // Only the edited fields are sent, because another owner may change the others meanwhile.
@@ -32,7 +39,9 @@ function OwnerSettings({ room }: { readonly room: Room }) {
           event.preventDefault();
           run(
             () => rooms.update(room.id, change),
-            () => setChange({}),
+            // The user may have edited the form again during the save.
+            () => setChange((edited) => unsavedFields(edited, change)),
+            change,
           );
         }}
       >
