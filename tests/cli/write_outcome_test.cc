@@ -216,6 +216,23 @@ TEST(CliOutcome, RetryThatCannotLookUpTheRoomLeavesTheOutcomeUnknown) {
               AllOf(HasSubstr("OUTCOME_UNKNOWN"), HasSubstr(R"("requestId":")" + id)));
 }
 
+// A --request-id that is appended after "--" becomes part of the text, so the message would be sent twice.
+TEST(CliOutcome, RetryAdviceSaysWhereTheOptionGoesIfTheCommandHasADoubleDash) {
+  const std::string id = "01890a5d-ac96-774c-bcce-b302099a8057";
+  LoggedInUser ann({});
+  ann.cli().set_servers(to_string(dead_address()));
+  const auto advice_for = [&](const std::vector<std::string>& text) {
+    std::vector<std::string> retry = {"send", "#general", "--timeout", "0.1", "--request-id", id};
+    retry.insert(retry.end(), text.begin(), text.end());
+    const auto result = ann.run(retry);
+    EXPECT_EQ(result.exit_code, 4) << result.err;
+    return result.err;
+  };
+  EXPECT_THAT(advice_for({"--", "once"}), HasSubstr("put that option before --"));
+  EXPECT_THAT(advice_for({"once", "--", "only"}), HasSubstr("put that option before --"));
+  EXPECT_THAT(advice_for({"once"}), Not(HasSubstr("put that option before --")));
+}
+
 // The first attempt may have deleted the very thing that the retry cannot find.
 TEST(CliOutcome, RetryThatIsRefusedBeforeItsWriteWarnsThatTheFirstAttemptMayHaveWorked) {
   constexpr const char* kWarning = "an earlier attempt with this request id may have taken effect";

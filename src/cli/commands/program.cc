@@ -160,8 +160,9 @@ void warn_if_retry_was_refused_early(const CliContext& context, const args::Pars
   const bool is_refused = code == ExitCode::refused || code == ExitCode::usage;
   if (is_refused && parsed.has("--request-id") && !context.has_reported_write() && !context.json()) {
     print_diagnostic(
-        "an earlier attempt with this request id may have taken effect, for example by deleting what this "
-        "command looks for; check that, or correct the error and retry with the same id");
+        "an earlier attempt with this request id may have taken effect, for example by deleting a room or "
+        "bot that this retry then cannot find; check whether it took effect, or correct the error and retry "
+        "with the same id");
   }
 }
 
@@ -283,6 +284,7 @@ ExitCode run(int argc, char** argv) {
       break;
   }
   settings.has_double_dash = parsed.has_double_dash;
+  settings.has_double_dash_anywhere = std::ranges::contains(words, std::string_view("--"));
   auto context = CliContext::open(settings, profile_use(parsed));
   if (!context) {
     print_error(context.error(), settings.json);

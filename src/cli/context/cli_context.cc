@@ -300,8 +300,12 @@ ExitCode CliContext::report_unknown_outcome(const client::Unknown& unknown, std:
   if (!advice.empty()) {
     print_diagnostic(advice);
   } else if (!unknown.request_id.empty()) {
+    // An option that is appended after "--" becomes part of the text. Such a retry would get a new request
+    // id, and so would send the message a second time.
+    const char* const placement =
+        settings_.has_double_dash_anywhere ? "; put that option before -- and before any text" : "";
     print_diagnostic("to retry safely, run the same command with --request-id " + unknown.request_id +
-                     " (the write is never applied twice)");
+                     " (the write is never applied twice)" + placement);
   } else {
     print_diagnostic("it is safe to run the same command again");
   }

@@ -34,7 +34,10 @@ struct Settings {
   bool json = false;
   bool password_stdin = false;
   bool has_double_dash = false;  // See args::ParsedCommandLine::has_double_dash.
-  std::optional<bool> tls;       // If empty, the profile's setting applies.
+  // True if "--" appears anywhere on the command line, even inside free text. An option that the user appends
+  // to such a command line is not recognized as an option.
+  bool has_double_dash_anywhere = false;
+  std::optional<bool> tls;  // If empty, the profile's setting applies.
   std::string ca_file;
 };
 
