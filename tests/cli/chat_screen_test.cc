@@ -88,6 +88,11 @@ class FakeConversation {
           *event.mutable_message() = *incoming;
           writer.Write(event);
         }
+        if (is_resync_due_.exchange(false)) {
+          v1::WatchResponse resync;
+          resync.mutable_resync();
+          writer.Write(resync);
+        }
         return context.IsCancelled();
       });
       EXPECT_TRUE(ended);
@@ -100,6 +105,8 @@ class FakeConversation {
     const std::scoped_lock lock(mutex_);
     incoming_ = message(++next_id_, 2, body);
   }
+  // Makes the open watch report that the node cannot replay the events that the client has missed.
+  void send_resync() { is_resync_due_ = true; }
   [[nodiscard]] std::vector<std::string> sent() {
     const std::scoped_lock lock(mutex_);
     return sent_;
@@ -163,6 +170,7 @@ class FakeConversation {
   std::vector<std::uint64_t> marked_read_;
   std::vector<std::string> request_ids_;
   std::atomic<bool> are_retries_allowed_ = false;
+  std::atomic<bool> is_resync_due_ = false;
 };
 
 class ChatScreen : public ::testing::Test {
@@ -200,6 +208,14 @@ TEST_F(ChatScreen, IncomingMessageAppearsAboveHalfTypedLine) {
   terminal.type("/quit");
   terminal.press("Enter");
   EXPECT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
+}
+
+TEST_F(ChatScreen, ResyncWarnsThatMessagesMayBeMissing) {
+  const Tmux terminal(command(), 100, 24);
+  ASSERT_TRUE(terminal.wait_for("from yesterday"));
+  EXPECT_THAT(terminal.screen(), Not(HasSubstr("may be missing")));
+  conversation_.send_resync();
+  EXPECT_TRUE(terminal.wait_for("-- messages may be missing")) << terminal.screen();
 }
 
 TEST_F(ChatScreen, BlankLineIsNotSent) {

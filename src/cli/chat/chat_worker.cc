@@ -69,7 +69,8 @@ void ChatWorker::send(std::string body) {
 
 void ChatWorker::send_now(const std::string& body, const std::stop_token& stop) {
   if (stop.stop_requested()) {
-    const client::Refused refused{base::refused(base::Code::cancelled, "LEFT", "you left the chat first")};
+    const client::Refused refused{base::refused(
+        base::Code::cancelled, "LEFT", "you left the chat while this message was waiting to be sent")};
     mailbox_.post([this, body, refused] { callbacks_.on_sent(body, refused); });
     return;
   }
@@ -77,7 +78,7 @@ void ChatWorker::send_now(const std::string& body, const std::stop_token& stop) 
   request.set_room_id(parties_.room_id);
   request.set_recipient(parties_.room_id == 0 ? parties_.peer : "");
   // Also send the recipient's id, so that the message cannot go to a different account that has taken over
-  // the recipient's name (rule 17).
+  // the recipient's name (docs/protocol.md, rule 17).
   request.set_recipient_id(parties_.peer_id);
   request.set_body(body);
   client::CallOptions call{.timeout = kSendTimeout, .stop = stop};

@@ -130,7 +130,13 @@ class InteractiveChat final : public client::WatchHandler {
     });
   }
   void on_resync() override {
-    mailbox_.post([this] { request_history(); });
+    mailbox_.post([this] {
+      show(
+          fmt::format("-- messages may be missing here, because the node could not replay the missed events\n"
+                      "-- loading only the newest {} messages; run parley history to see the others",
+                      kHistoryMessages));
+      request_history();
+    });
   }
   void on_stream_error(const std::string& server, const base::Error& error) override {
     mailbox_.post([this, server, error] {
@@ -164,6 +170,7 @@ class InteractiveChat final : public client::WatchHandler {
         .on_slash_commands = [this](const auto& commands) { show_slash_commands(commands); },
         .on_unknown_command =
             [this](const std::string& body) {
+              // `body` already starts with a slash, so "/{0}" shows the escaped form, such as "//word".
               show(fmt::format("-- unknown command {0}; type /help for a list, or /{0} to send it as text",
                                base::escape_line(body)));
             }};
