@@ -418,8 +418,7 @@ class CommandLineParser {
         command.arguments[argument_index_].arity != Arity::optional &&
         !result_.option_values.contains(command.arguments[argument_index_].optional_with)) {
       const Argument& missing = command.arguments[argument_index_];
-      const std::string hint =
-          text_is_next() ? "use - to read it from standard input" : missing.hint_if_missing;
+      const std::string& hint = missing.hint_if_missing;
       record_error(ErrorKind::missing_required,
                    missing.name + " is required" + (hint.empty() ? "" : "; " + hint));
     }

@@ -141,8 +141,7 @@ TEST_F(CommandLine, RejectsLikelyMistypedOption) {
             "unexpected arguments: --jsn; did you mean --json?");
   EXPECT_THAT(parse_words({"send", "bob", "hi", "--recipient-id"}).error,
               AllOf(HasSubstr("--recipient-id needs a value"), HasSubstr("-- TEXT")));
-  EXPECT_EQ(parse_words({"send", "bob", "--"}).error,
-            "TEXT is required; use - to read it from standard input");
+  EXPECT_EQ(parse_words({"send", "bob", "--"}).error, "TEXT is required");
 }
 
 TEST_F(CommandLine, PatternsArePassedUnchanged) {

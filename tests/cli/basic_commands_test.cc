@@ -122,6 +122,15 @@ TEST(Cli, UsageErrorsNameTheProblem) {
             "see parley --help and parley send --help\n");
 }
 
+TEST(Cli, OnlyCommandsThatReadStandardInputSuggestIt) {
+  const CliRunner cli("");
+  EXPECT_THAT(cli.run({"edit", "12"}).err,
+              HasSubstr("TEXT is required; use - to read it from standard input"));
+  for (const char* const command : {"topic", "rename"}) {
+    EXPECT_THAT(cli.run({"room", command, "general"}).err, HasSubstr("TEXT is required\n")) << command;
+  }
+}
+
 // A shell drops an unquoted #room and the rest of the line, so the program receives no argument.
 TEST(Cli, AMissingConversationIsExplainedAsAnUnquotedRoom) {
   const CliRunner cli("");

@@ -289,6 +289,16 @@ class TeamCommands(unittest.TestCase):
         )
         self.assertIn(f"[{lunch}]", self.bob.run("search", "lunch", f"from:{full_name.lower()}"))
 
+    def test_search_recognizes_a_filter_only_at_the_start_of_a_term(self):
+        phrase = self.ann.send(self.room, "login: failed")
+        reversed_words = self.ann.send(self.room, "failed login")
+        found = self.bob.run("search", "login: failed")
+        self.assertIn(f"[{phrase}]", found)
+        self.assertNotIn(f"[{reversed_words}]", found)
+        sender = self.ann.name
+        for query in (f"login failed from:{sender}", f"FROM:{sender} login", f"login failed\tfrom:{sender}"):
+            self.assertIn(f"[{reversed_words}]", self.bob.run("search", query), query)
+
     def test_chat_explains_a_room_name_without_its_hash_sign(self):
         ours, theirs = pty.openpty()
         self.addCleanup(os.close, ours)

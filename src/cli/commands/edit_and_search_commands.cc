@@ -108,6 +108,20 @@ ExitCode print_message_link(RpcHelper& rpc, const EditAndSearchArgs& args) {
   return ExitCode::done;
 }
 
+// Returns true if a term of `text` begins with a filter such as `in:`. Like the server's parse_search(), this
+// function ignores a filter's name inside a word, as in "login:", and accepts the same spaces between terms.
+bool contains_filter(std::string_view text) {
+  const std::string terms = " " + base::to_lower_ascii(text);
+  for (const std::string_view space : {" ", "\t", "\r", "\n", "\u00a0", "\u3000"}) {
+    for (const std::string_view filter : {"from:", "in:", "before:", "after:"}) {
+      if (terms.contains(fmt::format("{}{}", space, filter))) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
 // Restores the quotes that the shell removed from search terms such as "a phrase", in:"a room" and
 // from:"a name". An argument that contains a space gets quotes. However, an argument that already contains
 // quotes or search operators is taken to be a complete query, and is returned unchanged. An `in:` or `from:`
@@ -116,9 +130,8 @@ std::string restore_quotes(const std::string& word) {
   const bool is_filter = word.starts_with("in:") || word.starts_with("from:");
   const std::string keyword = word.substr(0, is_filter ? word.find(':') + 1 : 0);
   const std::string text = word.substr(keyword.size());
-  const auto has = [lower = base::to_lower_ascii(text)](const char* part) { return lower.contains(part); };
-  if (!has(" ") ||
-      std::ranges::any_of(std::array{"\"", "*", "“", "from:", "in:", "before:", "after:"}, has)) {
+  const auto has = [&text](const char* part) { return text.contains(part); };
+  if (!has(" ") || std::ranges::any_of(std::array{"\"", "*", "“"}, has) || contains_filter(text)) {
     return word;
   }
   return fmt::format("{}\"{}\"", keyword, text);
@@ -230,7 +243,8 @@ void add_edit_and_search_commands(Command& program) {
       .arguments.push_back({.name = "TEXT",
                             .arity = Arity::text,
                             .help = "The new text; - reads it from standard input",
-                            .parse = words_into(args->words)});
+                            .parse = words_into(args->words),
+                            .hint_if_missing = kStandardInputHint});
   add_message_command(
       "retract",
       "Delete a message for everyone: your own within 24 hours, or any in your room if you are an "

@@ -477,9 +477,12 @@ void add_send_command(Command& program) {
        .hint_if_missing = kUnquotedRoomHint},
       {.name = "TEXT",
        .arity = Arity::text,
-       .help = "The message, 1 to 16384 bytes; - reads it from standard input; all words after -- are text",
+       .help =
+           "The message, 1 to 16384 bytes; no word after -- is an option; a lone - reads the message from "
+           "standard input, even after --",
        .parse = words_into(sending->words),
-       .optional_with = "--file"}};
+       .optional_with = "--file",
+       .hint_if_missing = kStandardInputHint}};
   command.options = {
       {.name = "--recipient-id",
        .value_name = "ID",

@@ -13,6 +13,8 @@ namespace parley::cli {
 
 // A shell treats an unquoted # as the start of a comment, so `parley join #ops` arrives without its argument.
 inline constexpr const char* kUnquotedRoomHint = "if you typed #room, put it in quotes";
+// The hint for a missing text argument that the command passes to body_from_arguments().
+inline constexpr const char* kStandardInputHint = "use - to read it from standard input";
 
 // Each of these functions adds one or more top-level commands to the program.
 void add_account_commands(Command& program);
