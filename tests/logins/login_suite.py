@@ -313,7 +313,8 @@ class SingleSignOn(LoginTest):
         self.assertEqual(self.sso_name(sub="1", groups=["cn=staff"], realm={"roles": ["boss"]}), "bob")
         self.assertRegex(self.cli("admin", "people"), r"bob +admin .*single sign-on")
 
-        self.cli("admin", "login-policy", "--passwords", "off", "--emergency-admin", "ann")
+        # Account names ignore case, so the lockout check must recognize "Ann" as the unlinked account ann.
+        self.cli("admin", "login-policy", "--passwords", "off", "--emergency-admin", "Ann")
         self.assertIn("login --browser", self.cli("login", "bob", code=1))
         self.assertIn(
             "(--client-secret-file) must be entered again",

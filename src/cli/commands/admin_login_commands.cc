@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text/ascii_case.h"
 #include "cli/args/value_parsers.h"
 #include "cli/commands/program.h"
 #include "cli/context/rpc_helper.h"
@@ -50,7 +51,8 @@ ExitCode check_that_everyone_is_linked(RpcHelper& rpc, const std::string& emerge
     for (const v1::Person& person : page->people()) {
       const bool can_log_in =
           !person.bot() && !person.unclaimed() && person.standing() != v1::STANDING_DISABLED;
-      if (can_log_in && person.sso_subject().empty() && person.account().name() != emergency_admin) {
+      const bool is_emergency_admin = base::equals_ignoring_case(person.account().name(), emergency_admin);
+      if (can_log_in && person.sso_subject().empty() && !is_emergency_admin) {
         unlinked.push_back(person.account().name());
       }
     }
