@@ -44,6 +44,7 @@ parley_test(node_unit_test
     storage/disk_quota_test.cc
     storage/log_write_queue_test.cc
     storage/marker_files_test.cc
+    storage/quarantine_test.cc
   DEPENDS node_test_cluster parley_sim_disk SQLiteCpp)
 
 # The tests that run whole nodes spend much of their time waiting. They are divided into three programs of similar

@@ -101,18 +101,24 @@ wal::DiskResult<void> quarantine_state_file(wal::FileSystem& files, const std::s
   if (!names) {
     return std::unexpected(names.error());
   }
-  const auto exists = [&](const std::string& name) {
-    return std::ranges::find(*names, name) != names->end();
-  };
-  // The database file is renamed last. If it were renamed first, an interruption could leave a companion file
-  // such as "-wal" behind, which SQLite could mistake for part of a new database with the same name.
-  for (const char* const suffix : {"-shm", "-wal", "-sums", ""}) {
+  // Durably rename the database before its companion files. SQLite's WAL may hold the mark that the state has
+  // diverged, and only the checksum file reveals a damaged page, so the database alone could appear healthy.
+  // Companion files that an interruption leaves behind do no harm, because a new database discards them.
+  if (std::ranges::contains(*names, file)) {
+    const auto renamed = files.rename(folder + "/" + file, folder + "/" + kQuarantinedFile).and_then([&] {
+      return files.sync_folder(folder);
+    });
+    if (!renamed) {
+      return renamed;
+    }
+  }
+  for (const char* const suffix : {"-wal", "-shm", "-sums"}) {
     const std::string target = kQuarantinedFile + std::string(suffix);
     wal::DiskResult<void> done;
-    if (exists(file + suffix)) {
+    if (std::ranges::contains(*names, file + suffix)) {
       done = files.rename(folder + "/" + file + suffix, folder + "/" + target);
-    } else if (exists(target)) {
-      done = files.remove(folder + "/" + target);
+    } else if (std::ranges::contains(*names, target)) {
+      done = files.remove(folder + "/" + target);  // This file belongs to an earlier quarantine.
     }
     if (!done) {
       return done;

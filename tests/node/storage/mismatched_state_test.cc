@@ -210,6 +210,24 @@ TEST_F(WrongState, OldCopyCatchesUpFromLog) {
   EXPECT_THAT(inbox(), ElementsAre("ours", "since then"));
 }
 
+// An interrupted quarantine can leave SQLite's WAL and the checksum file without their database.
+TEST_F(WrongState, CompanionFilesWithoutTheirDatabaseAreIgnored) {
+  cluster_.stop(1);
+  cluster_.start(1);  // Opening the state runs a checkpoint, which writes the checksum file.
+  send("in the WAL");
+  EXPECT_EQ(inbox().size(), 2U);
+  cluster_.kill(1);
+  ASSERT_THAT(files(), ::testing::IsSupersetOf({"state.db-wal", "state.db-sums"}));
+  fs::remove(state());
+  for (int start = 0; start < 2; ++start) {
+    cluster_.start(1);
+    EXPECT_THAT(inbox(), ElementsAre("ours", "in the WAL"));
+    EXPECT_EQ(trouble(), "");
+    cluster_.stop(1);
+  }
+  EXPECT_THAT(files(), Not(Contains("state.db.given-up")));
+}
+
 TEST_F(WrongState, EmptyStateMatchesAnyLog) {
   stop_and_remove_state();
   ASSERT_TRUE(chat::StateMachine::open({.path = state(), .vfs = {}}));
