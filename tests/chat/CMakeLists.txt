@@ -48,6 +48,7 @@ parley_test(chat_seeded_test
     delivery/scan_model_test.cc
     erasure/random_erasure_test.cc
     query/reader_cache_test.cc
+    sqlite/random_disk_faults_test.cc
   DEPENDS chat_test_harness fmt::fmt TIMEOUT 180)
 parley_test(chat_state_test
   SOURCES
