@@ -11,6 +11,7 @@
 #include <string>
 
 #include "chat/query/reader.h"
+#include "chat/search/search_index.h"
 #include "chat/state_machine.h"
 #include "tests/chat/chat_harness.h"
 #include "tests/chat/fault_vfs.h"
@@ -84,6 +85,37 @@ TEST_F(ChecksumVfsTest, FlippedBitFailsTheReadAndMarksTheStateDamaged) {
   EXPECT_FALSE(machine_->is_damaged());
   EXPECT_FALSE(can_read_all());
   EXPECT_TRUE(machine_->is_damaged()) << "the writer also learns of the damage";
+}
+
+// SQLite rolls back a read transaction after an I/O error. A later query would see newer commits.
+TEST_F(ChecksumVfsTest, NoQueryRunsInAReadSnapshotThatADamagedPageHasEnded) {
+  apply(10);
+  const auto reader = Reader::open(options_).value();
+  ASSERT_TRUE(reader->begin());
+  ASSERT_TRUE(reader->nodes());
+  flip_bits();
+  EXPECT_EQ(reader->account("ann").error().reason, "STATE_UNREADABLE");
+  flip_bits();  // Restores the pages.
+  EXPECT_FALSE(reader->has_snapshot());
+  EXPECT_FALSE(reader->nodes());
+  reader->end();
+  ASSERT_TRUE(reader->begin());
+  EXPECT_TRUE(reader->nodes());
+  reader->end();
+}
+
+// A node forwards a call to the leader if the reason is STATE_UNREADABLE.
+TEST_F(ChecksumVfsTest, SearchReportsADamagedPageAsAnErrorOfTheStateAndKeepsItsIndex) {
+  apply(10);
+  const auto reader = Reader::open(options_).value();
+  ASSERT_TRUE(reader->begin());
+  SearchIndex index(folder_.path() + "/search.db");
+  flip_bits();
+  const auto progress = index.advance(*reader, SearchIndex::Scope::everything);
+  reader->end();
+  ASSERT_FALSE(progress);
+  EXPECT_EQ(progress.error().reason, "STATE_UNREADABLE");
+  EXPECT_TRUE(index.has_file());
 }
 
 TEST_F(ChecksumVfsTest, DetectsFlippedBitAfterRestart) {

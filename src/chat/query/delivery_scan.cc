@@ -125,9 +125,10 @@ class NoticeCollector {
   std::map<MessageId, std::vector<AccountId>> subscribed_followers_;
 
   std::map<RoomId, RoomScan> rooms_;
-  // The push notices collected so far, by account and subject. This map leaves out one case: a new message
-  // that is shown in a room, for a member who is notified of all messages (RoomScan::wanting_all). Such
-  // messages are collected in `rooms_`, and finish() builds their notices from there.
+  // The push notices collected so far, by account and by the notice's `conversation`, `topic` and `is_edit`.
+  // This map leaves out one case: a new message that is shown in a room, for a member who is notified of all
+  // messages (RoomScan::wanting_all). Such messages are collected in `rooms_`, and finish() builds their
+  // notices from there.
   std::map<std::tuple<AccountId, ConversationId, MessageId, bool>, Notice> pushes_;
   std::vector<AddressedNotice> calls_;
 };

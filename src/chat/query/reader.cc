@@ -1,5 +1,7 @@
 #include "chat/query/reader.h"
 
+#include <sqlite3.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -83,6 +85,8 @@ StateResult<std::unique_ptr<Reader>> Reader::open_for_test(const StateOptions& o
   }
 }
 
+bool Reader::State::has_snapshot() const { return sqlite3_get_autocommit(db->getHandle()) == 0; }
+
 StateResult<void> Reader::begin() {
   base::ensure(!state_->in_snapshot, "a reader can have only one read snapshot open at a time");
   StateError error;
@@ -112,6 +116,7 @@ void Reader::end() {
   (void)state_->db->tryExec("ROLLBACK");
 }
 
+bool Reader::has_snapshot() const { return state_->has_snapshot(); }
 Position Reader::applied() const { return state_->store.state_row.applied; }
 StateFormat Reader::format() const { return state_->store.format; }
 base::ClusterId Reader::cluster_id() const { return state_->store.state_row.cluster_id; }

@@ -139,6 +139,9 @@ class Reader {
   // Starts a read snapshot that contains everything that the state machine has committed.
   [[nodiscard]] StateResult<void> begin();
   void end();
+  // Whether a read snapshot is open. A disk error in a query can make SQLite end the snapshot early. All
+  // queries then fail until the caller has called end() and begin().
+  [[nodiscard]] bool has_snapshot() const;
   [[nodiscard]] Position applied() const;            // The last position that the snapshot contains.
   [[nodiscard]] base::ClusterId cluster_id() const;  // None before the bootstrap entry is applied.
   [[nodiscard]] std::optional<TokenKey> token_key() const;

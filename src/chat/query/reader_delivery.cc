@@ -20,7 +20,7 @@ bool awaits_erasure(Store& store, const MessageFacts& message) {
          store.erasures.are_messages_erased(message.sender);
 }
 
-// Finds out which messages of an attempt's notices are still worth a push to one account.
+// Finds out which of the messages in some notices are still worth a push to one account.
 class PushCheck {
  public:
   PushCheck(Store& store, AccountId account) : store_(store), rules_(store), account_(account) {}

@@ -153,13 +153,15 @@ base::Result<Tags> conversation_tags(Store& store, AccountId caller, const std::
     }
     return tags;
   }
-  if (const auto name = check_room_name(in)) {
+  // A room's name may begin with "@" too, but "@bob" means the account if there is such an account.
+  const auto peer = find_account_by_name(store, in);
+  if (const auto name = check_room_name(in); name && !(peer && in.starts_with('@'))) {
     if (const RoomId room = store.rooms.find_by_key_for(name->key, caller);
         store.rooms.find_membership(room, caller)) {
       return Tags{conversation_tag(room)};
     }
   }
-  if (const auto peer = find_account_by_name(store, in)) {
+  if (peer) {
     return Tags{
         conversation_tag(store.conversations.find(pair_of(caller, peer->id)).value_or(ConversationId()))};
   }
@@ -291,8 +293,11 @@ class SearchIndex::IndexFile {
 
   Progress advance(Store& store, Scope scope) {
     const Position end = store.state_row.applied;
+    // Do not index messages from a state that is behind the index. A message may have an outdated text in
+    // such a state, and the index has already passed the event of the edit.
+    const bool may_index_messages = scope == Scope::everything && progress_.events <= end;
     const auto is_behind = [&] {
-      return progress_.events < end || (scope == Scope::everything && progress_.messages < end);
+      return progress_.events < end || (may_index_messages && progress_.messages < end);
     };
     // Searches are correct without term filters, only slower, so Scope::changes_only postpones building them.
     const auto lacks_filters = [&] { return scope == Scope::everything && shards_.lacks_filters(); };
@@ -559,7 +564,7 @@ base::Result<T> SearchIndex::catching_errors(auto work) {
 // `work`.
 template <class T>
 base::Result<T> SearchIndex::with_file(Reader& reader, auto work) {
-  return catching_errors<T>([&]() -> base::Result<T> {
+  auto result = catching_errors<T>([&]() -> base::Result<T> {
     Store& store = reader.state_->store;
     if (!file_ && has_file()) {
       file_ = std::make_unique<IndexFile>(path_, shard_bytes_);
@@ -571,6 +576,11 @@ base::Result<T> SearchIndex::with_file(Reader& reader, auto work) {
     }
     return work(store);
   });
+  // SQLite ends the read snapshot after a disk error in the state, so the index was not the cause.
+  if (!reader.has_snapshot()) {
+    return std::unexpected(state_unreadable("a disk error has interrupted the search"));
+  }
+  return result;
 }
 
 base::Result<SearchIndex::Progress> SearchIndex::advance(Reader& reader, Scope scope) {

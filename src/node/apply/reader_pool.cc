@@ -95,7 +95,7 @@ std::size_t ReaderPool::serve_batch(chat::Reader& reader, std::vector<PendingRea
   const auto start = std::chrono::steady_clock::now();
   std::size_t next = first;
   auto now = start;
-  while (next < reads.size() && now - start < kMaxReadSnapshotAge &&
+  while (next < reads.size() && reader.has_snapshot() && now - start < kMaxReadSnapshotAge &&
          reads[next].min_position <= reader.applied()) {
     PendingRead& read = reads[next++];
     if (read.deadline <= now) {

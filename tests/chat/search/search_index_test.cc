@@ -220,6 +220,31 @@ TEST_F(SearchIndexTest, InAcceptsEveryRoomName) {
   }
 }
 
+TEST_F(SearchIndexTest, InWithAnAtSignPrefersTheDirectConversationToARoomOfThatName) {
+  const RoomId room(harness_.apply_as<CreateRoom>(ann_, check_room_name("@bob").value()).position.value());
+  const MessageId in_room = harness_.send_to_room(ann_, room, "agenda").message.id;
+  const MessageId direct = harness_.send(ann_, bob_, "agenda");
+  EXPECT_THAT(find("in:@bob agenda"), ElementsAre(direct));
+  EXPECT_THAT(find("in:#@bob agenda"), ElementsAre(in_room));
+}
+
+// A power failure can put the state back to a position before an edit that the index has already passed.
+TEST_F(SearchIndexTest, PostponedMessageIsNotIndexedFromAStateThatIsBehindTheIndex) {
+  update_index();
+  const MessageId id = post("xylophone");
+  const StateOptions older_state{.path = harness_.path() + ".older", .vfs = {}};
+  ASSERT_TRUE(harness_.machine().commit() && harness_.machine().begin_copy(older_state.path));
+  ASSERT_TRUE(harness_.machine().copy_some(10'000).value().has_value());
+  change(id, MessageChange::edit, "zebra");
+  update_index(SearchIndex::Scope::changes_only);
+
+  const auto older_reader = Reader::open(older_state).value();
+  ASSERT_TRUE(older_reader->begin());
+  ASSERT_TRUE(index_->advance(*older_reader, SearchIndex::Scope::everything));
+  older_reader->end();
+  EXPECT_THAT(find("zebra"), ElementsAre(id));
+}
+
 TEST_F(SearchIndexTest, FindsRepliesThatAppearOnlyInAThread) {
   harness_.apply(RaiseFormat{});
   const MessageId first = post("question");
