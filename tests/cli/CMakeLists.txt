@@ -9,6 +9,7 @@ parley_test(parley_cli_unit_test
     chat_transcript_test.cc
     cli_context_test.cc
     cluster_status_test.cc
+    examine_nodes_test.cc
     interrupt_handler_test.cc
     line_layout_test.cc
     message_format_test.cc

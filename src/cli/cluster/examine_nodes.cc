@@ -180,10 +180,13 @@ health::NodeObservation examine_node(const v1::Node& node, const v1::GetStatusRe
                ? std::vector<AddressProblem>()
                : probe_outside_hosts("--advertise-client", at.client_address(), status, deadline);
   });
-  health::NodeObservation observation{.id = node.id(),
-                                      .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
-                                      .is_in_contact = node.healthy(),
-                                      .report = health::probe_node(at, status.cluster_id(), deadline)};
+  // At another machine's loopback address, the local node would respond in place of `node`.
+  const bool can_reach_client_port = node.id() == status.node_id() || !at.hides_client_port();
+  health::NodeObservation observation{
+      .id = node.id(),
+      .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
+      .is_in_contact = node.healthy(),
+      .report = can_reach_client_port ? health::probe_node(at, status.cluster_id(), deadline) : std::nullopt};
   if (find_removed_node_id(observation.report, status)) {
     observation.report.reset();
   }
@@ -196,8 +199,10 @@ health::NodeObservation examine_node(const v1::Node& node, const v1::GetStatusRe
     }
     observation.report->ca_fingerprint_hex = read_ca_fingerprint(at.peer_address(), deadline);
   }
-  record_probe("--client", at.client_address(), {observation.report.has_value(), client_problems.get()},
-               deadline, observation);
+  if (can_reach_client_port) {
+    record_probe("--client", at.client_address(), {observation.report.has_value(), client_problems.get()},
+                 deadline, observation);
+  }
   record_probe("--peer", at.peer_address(), {is_peer_port_open.get()}, deadline, observation);
   if (web_probe.valid()) {
     record_probe("--http", at.web_address().host_port, web_probe.get(), deadline, observation);
