@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <filesystem>
 #include <future>
@@ -32,15 +31,12 @@ tls::Result<tls::CertificateAuthority> load_current_ca(const std::string& folder
 
 bool path_exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
-// Returns true if the folder holds files of an earlier node that can exist without a log and a state: marker
-// files, uploaded files, the search index, and parts or renamed copies of a state.
 bool holds_leftovers(const std::string& data) {
-  constexpr std::array kPrefixes = {"removed", "joins",     "begin-anew", "restoring",
-                                    "blobs",   "search.db", "state"};
   std::error_code ignored;
   return std::ranges::any_of(std::filesystem::directory_iterator(data, ignored), [&](const auto& entry) {
     const std::string name = entry.path().filename();
-    return std::ranges::any_of(kPrefixes, [&name](const char* prefix) { return name.starts_with(prefix); });
+    return std::ranges::any_of(kLeftoverPrefixes,
+                               [&name](const char* prefix) { return name.starts_with(prefix); });
   });
 }
 

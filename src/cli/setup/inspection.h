@@ -2,11 +2,18 @@
 // on the main thread.
 #pragma once
 
+#include <array>
+
 #include "base/os/file_descriptor.h"
 #include "cli/setup/plan.h"
 #include "tls/certificate_authority.h"
 
 namespace parley::cli::setup {
+
+// The name prefixes of the files that a node can leave in its data folder even without a log and a state:
+// marker files, uploaded files, the search index, and parts or renamed copies of a state.
+inline constexpr std::array kLeftoverPrefixes = {"removed", "joins",     "begin-anew", "restoring",
+                                                 "blobs",   "search.db", "state"};
 
 // Describes this machine from its settings, its data folder and its CA. The fields for the machine's
 // addresses and the chat's domain stay empty until inspect_network() fills them.

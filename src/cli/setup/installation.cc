@@ -16,6 +16,7 @@
 #include "base/os/temporary_folder.h"
 #include "cli/launcher/child_process.h"
 #include "cli/setup/chat_address.h"
+#include "cli/setup/inspection.h"
 #include "cli/setup/leader_wait.h"
 #include "cli/setup/local_node.h"
 #include "cli/setup/network_probes.h"
@@ -180,9 +181,9 @@ class Installation {
     base::Result<void> made;
     // Refuse a data folder that holds another program's files. Reversing a failed setup deletes everything
     // that has appeared in the folder since the start, which could include that program's new files.
-    if (const std::string foreign =
-            find_foreign_entry(paths_.data, {"log", "blobs", "lock", "joins", "removed", "begin-anew",
-                                             "restoring", "search.db", "state", "admin.sock", "set-aside-"});
+    std::vector<std::string_view> own_prefixes = {"log", "lock", "admin.sock", "set-aside-"};
+    own_prefixes.insert(own_prefixes.end(), kLeftoverPrefixes.begin(), kLeftoverPrefixes.end());
+    if (const std::string foreign = find_foreign_entry(paths_.data, own_prefixes);
         !machine_.has_data && !foreign.empty()) {
       return refusal(
           "FOREIGN_DATA",
