@@ -161,14 +161,16 @@ outbound::Response FakeServer::respond_to_order(const Signed& request, Order& or
     const bool has_failed = order.status == "invalid";
     const std::string status = has_failed || order.status == "pending" ? order.status : "valid";
     json challenges = json::array({{{"type", "dns-account-01"}}});
+    const bool has_error = has_failed || (status == "pending" && failed_challenge_status);
+    const std::string attempted_status = has_error ? failed_challenge_status.value_or(status) : status;
     for (const std::string type : {"http-01", "tls-alpn-01"}) {
       const bool is_attempted = type == order.attempted_challenge;
       challenges.push_back(
           {{"type", type},
            {"url", url(type)},
            {"token", token},
-           {"status", is_attempted ? status : "pending"},
-           {"error", is_attempted && has_failed ? json::parse(problem(400, "connection").body) : json()}});
+           {"status", is_attempted ? attempted_status : "pending"},
+           {"error", is_attempted && has_error ? json::parse(problem(400, "connection").body) : json()}});
     }
     return json_response({{"status", status}, {"challenges", challenges}});
   }
@@ -176,7 +178,11 @@ outbound::Response FakeServer::respond_to_order(const Signed& request, Order& or
     const std::string expected =
         token + "." + tls::base64url(tls::sha256(accounts.at(order.account_url).public_key));
     order.attempted_challenge = request.resource;
-    order.status = !validate || validate(request.resource, token, expected) ? "ready" : "invalid";
+    if (!validate || validate(request.resource, token, expected)) {
+      order.status = "ready";
+    } else if (!failed_challenge_status) {
+      order.status = "invalid";
+    }
   }
   if (request.resource == "finalize") {
     if (order.status != "ready") {

@@ -49,6 +49,10 @@ class FakeServer final : public outbound::Sender {
   // Returns true if the domain gives the expected answer to a challenge.
   std::function<bool(const std::string& type, const std::string& token, const std::string& expected)>
       validate;
+  // The status of a challenge whose validation has failed. If this is unset, the challenge, its authorization
+  // and its order all become invalid. If it is set, the authorization and the order stay pending, as in
+  // step-ca.
+  std::optional<std::string> failed_challenge_status;
   std::int64_t lifetime_s = 90 * 86'400;
   std::optional<std::string> renewal_info;  // The response to an ARI request. If unset, ARI is not offered.
 

@@ -308,6 +308,36 @@ TEST_F(PublicCertificate, AlternatesChallengesWithinTheLimitOfFailedValidations)
                                             HasSubstr("Node 3 does not respond")));
 }
 
+// step-ca leaves the order pending after a failed validation. The challenge stays pending too if step-ca
+// could not connect, and becomes invalid if step-ca received a wrong answer.
+TEST(PublicCertificateWithPendingOrder, ReportsAFailedValidationAndTriesTheOtherPort) {
+  for (const char* const status : {"pending", "invalid"}) {
+    SCOPED_TRACE(status);
+    AcmeCluster nodes;
+    nodes.server.failed_challenge_status = status;
+    nodes.server.validate = [](auto&&...) { return false; };
+    nodes.run(20);
+    EXPECT_THAT(nodes.error_at(2), HasSubstr("details of connection"));
+    EXPECT_EQ(nodes.requests("tls-alpn-01"), 1);
+    EXPECT_EQ(nodes.requests("http-01"), 1);
+    nodes.server.validate = nullptr;
+    nodes.run(60);
+    EXPECT_TRUE(nodes.presents_newest());
+  }
+}
+
+TEST_F(PublicCertificate, WaitsWhileTheServerRetriesAValidation) {
+  server.failed_challenge_status = "processing";
+  server.validate = [](auto&&...) { return false; };
+  run(60);
+  ASSERT_EQ(server.orders.size(), 1U);
+  EXPECT_EQ(requests("tls-alpn-01"), 1);
+  server.orders[0].status = "ready";
+  run(60);
+  EXPECT_EQ(server.orders.size(), 1U);
+  EXPECT_TRUE(presents_newest());
+}
+
 TEST_F(PublicCertificate, AvoidsHttpIfANodeHasNoRedirectPort) {
   node(2).settings.answers_http = false;
   restart(2);

@@ -154,6 +154,23 @@ void request_validation(StepContext& context, const acme::Challenge& challenge) 
   }
 }
 
+// Records the failure and drops the order. The next order prefers the other type of challenge.
+void handle_failed_validation(StepContext& context, const acme::Challenge& challenge) {
+  record_failed_validation(context.state, context.situation,
+                           explain_failed_validation(context.domain(), challenge, context.survey()));
+  context.state.prefers_http = challenge.type == acme::kTlsAlpnChallenge;
+  context.state.order = {};
+}
+
+// Returns true if the validation has failed although the authorization is still pending. step-ca reports
+// failures in this way, and does not retry by itself. It marks the challenge as invalid after a wrong answer,
+// but only sets the challenge's error after a failed connection. A challenge that is `processing` has not
+// failed even if it has an error, because the server is still retrying (RFC 8555, section 8.2).
+bool has_validation_failed(const acme::Challenge& challenge, const StoredOrder& order) {
+  return challenge.status == acme::Status::invalid ||
+         (challenge.status == acme::Status::pending && order.is_validation_requested && challenge.problem);
+}
+
 void authorize(StepContext& context, const acme::Order& order) {
   const auto authorization =
       context.client.fetch_authorization(account_of(context), order.authorization_urls.front());
@@ -168,6 +185,8 @@ void authorize(StepContext& context, const acme::Order& order) {
     choose_challenge(context, *authorization);
   } else if (is_pending && challenge->status == acme::Status::pending && !stored.is_validation_requested) {
     request_validation(context, *challenge);
+  } else if (is_pending && has_validation_failed(*challenge, stored)) {
+    handle_failed_validation(context, *challenge);
   } else {
     poll_later(context, authorization->retry_after_s);
   }
@@ -262,7 +281,7 @@ void handle_unfetchable_order(StepContext& context, const acme::Error& error) {
 }
 
 void handle_invalid_order(StepContext& context, const acme::Order& order) {
-  State& state = context.state;
+  const State& state = context.state;
   // Find out whether the order became invalid through a failed validation. Skip this check if no validation
   // can have failed: either no challenge was chosen yet, or the certificate's key is stored, which happens
   // only after validation has passed.
@@ -279,10 +298,7 @@ void handle_invalid_order(StepContext& context, const acme::Order& order) {
         found != nullptr ? *found : acme::Challenge{.type = state.order.challenge_type};
     if (challenge.status == acme::Status::invalid) {
       challenge.problem = challenge.problem ? challenge.problem : order.problem;
-      record_failed_validation(state, context.situation,
-                               explain_failed_validation(context.domain(), challenge, context.survey()));
-      state.prefers_http = challenge.type == acme::kTlsAlpnChallenge;
-      state.order = {};
+      handle_failed_validation(context, challenge);
       return;
     }
   }
