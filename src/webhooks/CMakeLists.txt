@@ -11,7 +11,7 @@ set_source_files_properties(${parley_emoji_table} PROPERTIES SKIP_UNITY_BUILD_IN
 
 parley_library(parley_webhooks
   SOURCES
-    incoming.cc outgoing.cc payload.cc request_signing.cc
+    incoming.cc json_escapes.cc outgoing.cc payload.cc request_signing.cc
     markdown/code_spans.cc markdown/emphasis.cc markdown/escaping.cc markdown/line.cc markdown/writer.cc
     slack/attachments.cc slack/blocks.cc slack/emoji.cc slack/json_fields.cc slack/mrkdwn.cc slack/references.cc
     slack/rich_text.cc ${parley_emoji_table}

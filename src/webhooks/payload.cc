@@ -11,6 +11,7 @@
 #include "base/text/normalize_text.h"
 #include "base/text/terminal_escaping.h"
 #include "base/text/trim_and_split.h"
+#include "webhooks/json_escapes.h"
 #include "webhooks/payload_limits.h"
 
 namespace parley::webhooks {
@@ -22,7 +23,8 @@ std::unexpected<Refusal> invalid_payload(std::string explanation) {
 
 // Checks that the JSON is not nested too deeply and does not have too many values. Returns a copy in which
 // raw line breaks and tabs inside strings are escaped. JSON forbids these raw characters, but shell scripts
-// produce them when they paste a command's output between quotation marks.
+// produce them when they paste a command's output between quotation marks. The copy also has no unpaired
+// surrogates.
 std::expected<std::string, Refusal> prepare_json(std::string_view json) {
   std::string prepared;
   std::size_t depth = 0;
@@ -51,6 +53,7 @@ std::expected<std::string, Refusal> prepare_json(std::string_view json) {
     }
     depth -= (c == '}' || c == ']') && depth > 0 ? 1U : 0U;
   }
+  replace_unpaired_surrogates(prepared);
   return prepared;
 }
 

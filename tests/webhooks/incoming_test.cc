@@ -61,6 +61,17 @@ TEST(IncomingWebhook, AcceptsJsonAndForms) {
   EXPECT_EQ(result_of("{\"text\": \"one \\\"\r\n\ttwo\"}"), "one \"\n\ttwo");
 }
 
+// A JavaScript sender produces such an escape when it truncates its text in the middle of an emoji.
+TEST(IncomingWebhook, ReplacesUnpairedSurrogateEscapes) {
+  EXPECT_EQ(result_of(R"({"text": "cut \ud83d"})"), "cut \ufffd");
+  EXPECT_EQ(result_of(R"({"text": "\uDE00 \uD83D\uD83D\uDE00\ude00 \ud83d\u0041"})"),
+            "\ufffd \ufffd😀\ufffd \ufffdA");
+  EXPECT_EQ(result_of(R"({"text": "a\\ud83d"})"), R"(a\ud83d)");
+  EXPECT_EQ(result_of("payload=%7B%22text%22%3A%22a%5Cud83d%22%7D"), "a\ufffd");
+  EXPECT_THAT(result_of(R"({"text": "\ud83"})"), HasSubstr("malformed"));
+  EXPECT_THAT(result_of(R"({"text": "\ud8)"), HasSubstr("malformed"));
+}
+
 TEST(IncomingWebhook, IsLenientAboutNullAndNumbers) {
   EXPECT_EQ(
       result_of(R"({"text": 1.5, "attachments": null, "blocks": {}, "username": null, "mrkdwn": null})"),

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <future>
 #include <utility>
@@ -13,31 +12,10 @@
 #include "base/text/format_size.h"
 #include "base/text/normalize_text.h"
 #include "base/text/terminal_escaping.h"
+#include "webhooks/json_escapes.h"
 
 namespace parley::importer {
 namespace {
-
-// JSON writes an emoji as two escapes, such as \ud83d\ude00. A program that truncates text can leave only one
-// of them, which the JSON library rejects. This function replaces such an escape with U+FFFD.
-void replace_unpaired_surrogates(std::string& json) {
-  constexpr std::size_t kEscapeBytes = 6;
-  constexpr unsigned kHighSurrogates = 0xd800;
-  constexpr unsigned kLowSurrogates = 0xdc00;
-  const auto has_escape_in = [&json](unsigned surrogates, std::size_t at) {
-    unsigned value = 0;
-    if (at + kEscapeBytes <= json.size() && json.compare(at, 2, "\\u") == 0) {
-      std::from_chars(&json[at + 2], &json[at + kEscapeBytes], value, 16);
-    }
-    return (value & 0xfc00U) == surrogates;
-  };
-  for (std::size_t at = json.find('\\'); at != std::string::npos; at = json.find('\\', at + 2)) {
-    if (has_escape_in(kHighSurrogates, at) && has_escape_in(kLowSurrogates, at + kEscapeBytes)) {
-      at += kEscapeBytes;
-    } else if (has_escape_in(kHighSurrogates, at) || has_escape_in(kLowSurrogates, at)) {
-      json.replace(at, kEscapeBytes, "\\ufffd");
-    }
-  }
-}
 
 // Returns the JSON library's explanation of a syntax error, without two of its parts:
 // - The line and column. They count from the start of the record, so they would not match the file.
@@ -145,7 +123,7 @@ class RecordSplitter {
   }
 
   Status parse_record() {
-    replace_unpaired_surrogates(record_);
+    webhooks::replace_unpaired_surrogates(record_);
     try {
       parsed_.push_back({.json = Json::parse(record_), .line = line_});
     } catch (const Json::parse_error& error) {
