@@ -404,10 +404,11 @@ TEST_F(Writer, LaterExportDoesNotGiveAnIntegrationsBotThePostsOfAnotherName) {
   ASSERT_EQ(run(), "");
   set_posts("general", {post_as(1, "Dan"), post_as(2, "Dan")});
   ASSERT_EQ(run(), "");
-  EXPECT_EQ(counts.bots, 0U);
+  EXPECT_EQ(counts.bots + counts.people, 0U);
   set_posts("general", {post_as(3, "Eve")});
   ASSERT_EQ(run(), "");
-  EXPECT_EQ(counts.bots, 1U);
+  EXPECT_EQ(counts.bots, 0U) << "a further name does not count towards the limit on bots";
+  EXPECT_EQ(counts.disabled_people, 1U);
   EXPECT_EQ(texts("general"), Texts({"m1", "m2", "m3"}));
 }
 

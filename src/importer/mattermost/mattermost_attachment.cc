@@ -43,7 +43,8 @@ std::string convert_mattermost_attachment(
       object[name] = std::string(kPlaceholder);
     }
   };
-  // write_attachment() skips a fallback that repeats the pretext, but will not see the real pretext.
+  // write_attachment() skips a fallback that equals the pretext. The pretext is replaced by a placeholder
+  // below, so drop such a fallback here.
   if (const std::string fallback = text_member(attachment, "fallback");
       !fallback.empty() && fallback == text_member(attachment, "pretext")) {
     attachment.erase("fallback");

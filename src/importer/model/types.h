@@ -46,10 +46,11 @@ struct Person {
   // If not empty, this text identifies the person across exports in place of `key`. It is set for export
   // formats in which `key` is a user name, because names can change.
   std::string identity;
-  // Set for a bot that stands for one of the names under which a Slack integration posts. It is the `key` of
-  // the integration's own bot.
+  // Set if this person stands for one of the further names under which a Slack integration posts. It is the
+  // `key` of the integration's own bot. Such a person becomes a disabled account, and not a bot.
   std::string integration_key;
-  bool has_changed = false;       // Whether an earlier import found another profile. The Directory sets this.
+  // True if the profile differs from the one that an earlier import stored. The Directory sets this.
+  bool has_changed = false;
   std::uint32_t fingerprint = 0;  // A checksum of the profile as the export has it, which the Directory sets.
 };
 

@@ -178,8 +178,7 @@ class SlackExportReader {
       if (owner.id != added.id) {
         return std::unexpected(
             fmt::format("the conversations {} and {} are both named {}, so their messages cannot be told "
-                        "apart; rename one "
-                        "of them in Slack and export again",
+                        "apart; rename one of them in Slack and export again",
                         owner.slack_id, added.slack_id, name));
       }
     }

@@ -32,13 +32,14 @@ PersonId SlackPeople::find_or_add_author(const Json& message, ConversationId con
   const PersonId sender = find_or_add_sender(message);
   const Person& bot = directory_.at(sender);
   const std::string name = text_member(message, "username");
-  // A member keeps its messages, because a third author would move them out of a direct conversation.
+  // If the integration's bot is a member of the conversation, it stays the author. Another author would move
+  // the message out of a direct conversation.
   if (name.empty() || bot.key != text_member(message, "bot_id") ||
       directory_.at(conversation).members.contains(sender)) {
     return sender;
   }
-  // The integration's own bot has the first name in the export. If an earlier import began with another name,
-  // the bot's account has that other name instead.
+  // The integration's own bot stands for the first name that appears in the export. But if an earlier import
+  // created that bot under a different name (`has_changed`), this name needs its own account.
   if (chat::fold_name(name) == chat::fold_name(bot.display_name) && !bot.has_changed) {
     return sender;
   }

@@ -25,7 +25,7 @@ class SlackPeople {
 
   // Returns the user with this id. If the export does not list that user, adds a disabled account.
   PersonId find_or_add_user(const std::string& id);
-  // An integration, such as a bridge to another chat, can post under many names. Each name gets its own bot.
+  // An integration, such as a bridge to another chat, can post under many names. Each name gets an account.
   PersonId find_or_add_author(const Json& message, ConversationId conversation);
 
  private:

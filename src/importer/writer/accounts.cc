@@ -152,7 +152,9 @@ Result<chat::AccountId> Accounts::write_person(const Person& person, Counts& cou
     command.display_name = chat::check_display_name(person.display_name).value_or(chat::NormalizedName());
   }
   command.about = person.about;
-  command.is_bot = person.is_bot;
+  // A bridge to another chat can post under hundreds of names, which must not use up the chat's limit on
+  // bots.
+  command.is_bot = person.is_bot && person.integration_key.empty();
   command.is_disabled = person.is_disabled;
   auto created = destination_.run(command, chat::Verdict::too_many_bots);
   if (created && created->verdict == chat::Verdict::too_many_bots) {
