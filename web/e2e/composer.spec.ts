@@ -165,6 +165,11 @@ test('text that is typed while an edit is being saved stays in the composer', as
   await composer.press('ArrowUp');
   await expect(composer).toHaveValue('first');
   await composer.fill('second');
+  // Starting a reply must not discard the edited text.
+  await chat.message('first').hover();
+  await chat.message('first').getByRole('button', { name: 'Reply', exact: true }).click();
+  await expect(page.getByText('Save or cancel your edit first.')).toBeVisible();
+  await expect(composer).toHaveValue('second');
   await composer.press('Enter');
   await composer.fill('third');
   releaseEdit();

@@ -68,6 +68,17 @@ function writeActions(view: View, { messages, saved }: Team, timeline: Timeline)
 export const jumpTargetOf = (view: View, timeline: Timeline) =>
   timeline.threadId === undefined ? view.jumpTarget : view.threadJumpTarget;
 
+// Returns whether the user may start a reply or another edit, which would discard the text of an open edit. Shows a
+// toast if that text has changes.
+function mayDiscardEdit(view: View, timeline: Timeline): boolean {
+  const edit = timeline.editing.peek();
+  if (!edit || edit.text === '') return true;
+  const message = timeline.messages.peek().find(({ id }) => id === edit.messageId);
+  if (edit.text === message?.body) return true;
+  view.showToast('Save or cancel your edit first.');
+  return false;
+}
+
 export function actionsFor(view: View, team: Team, timeline: Timeline) {
   const openDialog = signal<OpenDialog | null>(null);
   const viewed = signal<ShownFile | null>(null);
@@ -84,12 +95,14 @@ export function actionsFor(view: View, team: Team, timeline: Timeline) {
     },
     showProfile: (name: string, id: bigint, anchor?: Element) => view.showProfile({ name, id }, anchor),
     reply: (message: ShownMessage) => {
+      if (!mayDiscardEdit(view, timeline)) return;
       batch(() => {
         timeline.editing.value = null;
         timeline.replyTarget.value = quoted(message);
       });
     },
     edit: ({ id = 0n, hasOnlyFiles, body }: ShownMessage) => {
+      if (!mayDiscardEdit(view, timeline)) return;
       timeline.editing.value = { messageId: id, text: hasOnlyFiles ? '' : body };
     },
     openThread: ({ id = 0n, threadId = id }: ShownMessage) => view.openThread(threadId),
