@@ -11,9 +11,10 @@ import { useTeam } from '../state/team_context';
 // A long name is truncated before its extension, so that the file type stays visible. Bidi controls are
 // removed, because they could make "fdp.exe" look like "exe.pdf".
 export function FileName({ name }: { readonly name: string }) {
-  const [stem, extension] = name.replace(/\p{Bidi_Control}/gu, '').split(/(?=\.\w{1,8}$)/u);
+  const shownName = name.replace(/\p{Bidi_Control}/gu, '');
+  const [stem, extension] = shownName.split(/(?=\.\w{1,8}$)/u);
   return (
-    <b class="file-name" title={name}>
+    <b class="file-name" title={shownName}>
       <bdi>{stem}</bdi>
       {extension}
     </b>
