@@ -72,7 +72,8 @@ class Connection {
   [[nodiscard]] static ConnectResult connect(grpc::Channel& channel,
                                              std::chrono::steady_clock::time_point deadline);
   // Returns the current transport if it is connected, and otherwise a transport to the addresses that the
-  // host name last resolved to. Does not block.
+  // host name last resolved to. If no addresses are known, returns the current transport, or creates one for
+  // the unresolved name. Does not block.
   [[nodiscard]] TransportPtr transport() const;
   [[nodiscard]] TransportPtr current_transport() const;
   // Returns a transport to `target`. If the current transport has a different target, a new transport

@@ -347,8 +347,8 @@ ModelCounts ActivityModel::counts(AccountId account, ConversationId id, bool hid
     result.last_message = message_id;
     if (message.sender != account && message_id > conversations.at(id).members.at(account).read_up_to) {
       ++result.unread;
-      // The room's mention count includes an @all from before the account joined, although that @all created
-      // no activity item for the account.
+      // MarkUnread can move the read position to before the account joined. The room's mention count then
+      // includes an @all from that time, although that @all created no activity item for the account.
       result.mentions += kind_for(message, account, ModelMember()) ? 1U : 0U;
     }
   }

@@ -64,7 +64,8 @@ struct ConnectionContext {
   bool is_draining = false;             // True once the connections must accept no further requests.
   std::size_t incoming_body_bytes = 0;  // The buffered bytes of the requests that are still being received.
   std::size_t open_streams = 0;
-  // The number of responses that clients have not read yet. Only HTTP/2 connections count them.
+  // The number of HTTP/2 responses that are still being written to their clients. Streaming responses count
+  // in `open_streams` instead.
   std::size_t unread_responses = 0;
   std::uint64_t bytes_read = 0;
   std::uint64_t bytes_written = 0;

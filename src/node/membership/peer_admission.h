@@ -1,7 +1,9 @@
 // PeerAdmission checks a peer's Hello to decide whether the peer may exchange messages with this node
 // (docs/protocol.md, rules 1 and 2). Normally it admits only members of this cluster, in the incarnation that
-// the configuration names. While this node's log is empty, the node knows no members, and admits two kinds of
-// peer instead:
+// the configuration names. It also admits a non-member that has this cluster's id, if this node's
+// configuration may be out of date or if set_allowed_non_members() lists that peer.
+//
+// While this node's log is empty, the node knows no members, and admits two kinds of peer instead:
 // - any peer that has a log, because that peer's cluster may be about to add this node;
 // - a peer that was started with the same `--cluster` list, so that the nodes can bootstrap the cluster.
 //

@@ -129,8 +129,8 @@ class MembershipPolicy {
   [[nodiscard]] PolicyResult admit(const Core& core, const Member& applicant) const;
 
   // The next four methods handle an operator's requests. A new leader does not know a peer's health until the
-  // peer responds or one election timeout has passed. Until then, a request that depends on that peer's
-  // health fails with `cannot_commit`.
+  // peer acknowledges an entry or one election timeout has passed. Until then, a request that depends on that
+  // peer's health fails with `cannot_commit`.
   //
   // Like admit(), but fails if any member already has this id.
   [[nodiscard]] PolicyResult add(const Core& core, const Member& added) const;

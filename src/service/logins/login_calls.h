@@ -36,8 +36,9 @@ void with_login_key(const CallBasePtr& call, std::move_only_function<void(const 
 // retry, but someone who obtains the request later cannot replay it to get those secrets.
 [[nodiscard]] bool is_within_retry_window(const CallBase& call, std::int64_t succeeded_at_unix_ms);
 
-// Returns when and how the caller's session was opened, and when it expires. Fails if the caller is a bot or
-// the session has ended.
+// Returns the login time of the caller's session, whether that login used single sign-on, and when the
+// session expires. A session from a device login has the login time of the session that approved it. Fails if
+// the caller is a bot or the session has ended.
 [[nodiscard]] base::Result<chat::SessionLogin> find_callers_login(const CallBase& call, chat::Reader& reader);
 // Like find_callers_login(), but also requires a recent login. The state machine checks that again. This
 // early check keeps users from going through a setup that would be refused at its end.

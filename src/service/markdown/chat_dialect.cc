@@ -144,9 +144,9 @@ std::optional<std::size_t> find_code_span_end(std::string_view line, std::size_t
   return std::nullopt;
 }
 
-// Whether the label of a named link ends at `text[at]`, and the link's destination follows. In a webhook's
-// literal text, webhooks/markdown/escaping.cc separates exactly these "](" with a word joiner. A URL in such
-// text therefore never ends early, which would turn an unescaped "@" in the URL into a mention.
+// Whether `text[at]` starts the "](" between a named link's label and its destination. This test must agree
+// with could_end_label() in webhooks/markdown/escaping.cc. Otherwise a URL in a webhook's text could end
+// early here, and an unescaped "@" in that URL would become a mention.
 bool ends_label(std::string_view text, std::size_t at) {
   return text.substr(at).starts_with("](") && base::starts_with_link_scheme(text.substr(at + 2));
 }

@@ -59,7 +59,7 @@ struct MarkerRun {
 
 // Whether `run` may open emphasis directly after a Chinese, Japanese, Korean or Thai character. In such text,
 // underscores join the parts of a file's name, single asterisks around one character mean multiplication, and
-// tildes at the end of a phrase soften its tone.
+// tildes at the end of a phrase soften its tone. Those three uses must not open emphasis.
 bool may_open_in_unspaced_text(std::string_view line, const MarkerRun& run) {
   const std::size_t next = std::min(line.find(run.marker, run.end), line.size());
   if (run.marker == '*') {

@@ -31,8 +31,8 @@ const beforeCursor = (box: HTMLTextAreaElement): string => box.value.slice(0, bo
 function typedText(box: HTMLTextAreaElement): string {
   const text = withLineBreaks(box.value);
   if (text !== box.value) {
-    // Setting `value` moves the cursor, so restore the selection. Its offsets are still valid, because
-    // replacing line breaks does not change the text's length.
+    // Setting `value` moves the cursor, so restore the selection. Its offsets are still valid: a textarea's value
+    // never contains CR LF, so each replacement swaps one character for another.
     const { selectionStart, selectionEnd } = box;
     box.value = text;
     box.setSelectionRange(selectionStart, selectionEnd);

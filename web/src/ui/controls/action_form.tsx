@@ -22,7 +22,8 @@ interface ActionFormProps<T> {
 
 // Closing a form does not cancel its request, but would hide the result, which may be an error or recovery codes that
 // are returned only once. While `isBusy` is true, this hook therefore keeps the surrounding dialog open, for at most
-// kMaxRefusal_ms after the first attempt to close it. During that time, the form's Cancel button must call `refuse`.
+// kMaxRefusal_ms after the first attempt to close it. While the returned `refuse` is defined, the form's Cancel button
+// must call it instead of closing the form.
 function useRefusalToClose(isBusy: boolean) {
   const [phase, setPhase] = useState<'not_asked' | 'refusing' | 'expired'>('not_asked');
   useLayoutEffect(() => {

@@ -17,7 +17,8 @@ interface ListDialogsProps {
   readonly rules: ConversationRules;
 }
 
-// Whether the message has been removed, or has been deleted for everyone, since `before` was shown.
+// Whether the message has been deleted for everyone since `before` was shown, or is no longer loaded, which normally
+// means that it was deleted too.
 function isDeletedSince(before: ShownMessage, timeline: Timeline): boolean {
   const now = timeline.latestCopy(before);
   return !now || (now.retracted === true && !before.retracted);
