@@ -276,7 +276,7 @@ TEST_F(SlackTest, EachNameOfAnIntegrationGetsABotOfItsOwn) {
             "");
   EXPECT_EQ(transcript(), Texts({"alice-bot: a", "bob-bot: b", "alice-bot: c", "bob-bot: d"}));
   // Earlier releases built this key from the integration's id.
-  EXPECT_EQ(messages_.at(3).key, fmt::format("3#{:08x}", base::crc32c("B1\n\nd")));
+  EXPECT_EQ(messages_.at(3).key, fmt::format("3#{:08x}", base::crc32c(std::string("B1\n\n") + "d")));
 }
 
 }  // namespace
