@@ -123,7 +123,7 @@ class ImportSuite(ProgramTest):
         self.assert_refused(self.zipped(SLACK | {"users.json": b'[\n{"id": '}), "users.json, line 2: the file ends")
         self.assert_refused(
             self.edited(self.zipped(MATTERMOST, zipfile.ZIP_STORED), lambda data: data.replace(b"12345", b"54321")),
-            "data/a/plan.txt: the zip file is damaged",
+            "data/a/plan.txt: this entry of the zip file is damaged",
         )
         self.assert_refused(self.zipped({"channels.json": b"[]"}), "users.json is missing")
         self.assert_refused(self.zipped({"notes.txt": b"hi"}), "found neither a Slack export")
