@@ -225,7 +225,7 @@ TEST_F(WrongState, CompanionFilesWithoutTheirDatabaseAreIgnored) {
     EXPECT_EQ(trouble(), "");
     cluster_.stop(1);
   }
-  EXPECT_THAT(files(), Not(Contains("state.db.given-up")));
+  EXPECT_THAT(files(), ::testing::Not(Contains("state.db.given-up")));
 }
 
 TEST_F(WrongState, EmptyStateMatchesAnyLog) {
