@@ -240,7 +240,7 @@ class RunWithDiskFaults {
 // PARLEY_SEED sets the first seed, and PARLEY_RUNS the number of seeds.
 TEST(RandomDiskFaults, StateMatchesARunWithoutFaultsAndNeverCountsAsDamaged) {
   const std::uint64_t first = number_from_environment("PARLEY_SEED", 1);
-  const std::uint64_t runs = number_from_environment("PARLEY_RUNS", 4);
+  const std::uint64_t runs = number_from_environment("PARLEY_RUNS", 6);
   std::uint64_t faults = 0;
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
