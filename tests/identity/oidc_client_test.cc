@@ -286,7 +286,8 @@ TEST_F(Oidc, MatchesClaimsByNameOrPath) {
   EXPECT_FALSE(person.has_claim("groups", "Staff"));
   EXPECT_FALSE(person.has_claim("missing", "null"));
   EXPECT_FALSE(person.has_claim("admin.x", "true"));
-  // A name in a path may contain dots. If several paths lead to a claim, the shorter first name wins.
+  // A JSON key may itself contain dots, so a path can be split into keys in several ways. If more than one
+  // split leads to a claim, the split at the earliest dot is used.
   EXPECT_TRUE(person.has_claim("resource_access.chat.example.org.roles", "admin"));
   EXPECT_FALSE(person.has_claim("resource_access.chat.example.org.roles", "guest"));
   EXPECT_FALSE(person.has_claim("resource_access.chat.roles", "admin"));

@@ -85,7 +85,8 @@ std::optional<std::string> find_group_label(std::string_view text, std::string_v
   return webhooks::decode_text(text.substr(0, end).substr(start + opening.size()));
 }
 
-// Converts the message's text, blocks and attachments. `title` names the conversation in `report`.
+// Converts the message's text, blocks and attachments to Markdown. Problems are added to `report`, which
+// lists them under `title`, the name of the message's conversation.
 std::string slack_text_of(const Json& record, const webhooks::IdResolver& resolver, const std::string& title,
                           Report& report) {
   webhooks::MarkdownWriter writer(kUnlimitedTextBytes);

@@ -68,8 +68,8 @@ function writeActions(view: View, { messages, saved }: Team, timeline: Timeline)
 export const jumpTargetOf = (view: View, timeline: Timeline) =>
   timeline.threadId === undefined ? view.jumpTarget : view.threadJumpTarget;
 
-// Returns whether the user may start a reply or another edit, which would discard the text of an open edit. Shows a
-// toast if that text has changes.
+// Starting a reply or another edit discards the text of an open edit. If that text has unsaved changes, this function
+// asks the user to save or cancel the edit first, and returns false.
 function mayDiscardEdit(view: View, timeline: Timeline): boolean {
   const edit = timeline.editing.peek();
   if (!edit || edit.text === '') return true;
