@@ -254,6 +254,18 @@ TEST_F(Writer, EqualNameWithoutALinkGivesNoAccess) {
   EXPECT_FALSE(harness.read().credentials("ann-2").value());
 }
 
+TEST(WriterWithLinks, UnlistedPersonCanBeLinkedByIdOrByProfileName) {
+  for (const char* user : {"u9", "guest"}) {
+    SCOPED_TRACE(user);
+    ImportScene scene;
+    scene.harness.create_account("dee");
+    scene.links[user] = "dee";
+    scene.set_posts("general", {slack_post(1, R"(, "user": "U9", "user_profile": {"name": "guest"})")});
+    ASSERT_EQ(scene.run(), "");
+    EXPECT_EQ(scene.messages("general").at(0).sender_name, "dee");
+  }
+}
+
 TEST_F(Writer, ThirdPartyInADirectConversationKeepsItsAuthorship) {
   set_posts("D1", {slack_post(1), slack_post(2, R"(, "user": null, "bot_id": "B1", "username": "giphy")")});
   ASSERT_EQ(run(), "");

@@ -43,7 +43,8 @@ std::optional<Directory::FoundAccount> Accounts::find_account(const Person& pers
     lookup_status_ = std::unexpected(item.error());
     return std::nullopt;
   }
-  const std::string name = chat::fold_name(person.name);
+  const std::string id = chat::fold_name(person.key);
+  const std::string name = role == Role::unlisted && links_.contains(id) ? id : chat::fold_name(person.name);
   if (item->id != 0) {
     imported_.emplace(person.key, *item);
     matched_.emplace(name, MatchedAccount{chat::AccountId(item->id), item->account_name});

@@ -17,6 +17,7 @@
 namespace parley::importer {
 
 // For a user name in the export, the name of the existing account that the operator has chosen for that user.
+// A person who is missing from the export's user list can also be named by their id in the export.
 using AccountLinks = std::map<std::string, std::string>;
 
 class Accounts {
