@@ -88,11 +88,11 @@ StateResult<std::unique_ptr<Reader>> Reader::open_for_test(const StateOptions& o
 bool Reader::State::has_snapshot() const { return sqlite3_get_autocommit(db->getHandle()) == 0; }
 
 StateResult<void> Reader::begin() {
-  base::ensure(!state_->in_snapshot, "a reader can have only one read snapshot open at a time");
+  base::ensure(!state_->has_begun, "a reader can have only one read snapshot open at a time");
   StateError error;
   try {
     StatementRun(state_->begin_transaction).execute();
-    state_->in_snapshot = true;
+    state_->has_begun = true;
     // SQLite takes a read snapshot at the transaction's first read, and not at BEGIN. load_snapshot() makes
     // that first read.
     state_->load_snapshot();
@@ -107,10 +107,10 @@ StateResult<void> Reader::begin() {
 }
 
 void Reader::end() {
-  if (!state_->in_snapshot) {
+  if (!state_->has_begun) {
     return;
   }
-  state_->in_snapshot = false;
+  state_->has_begun = false;
   // An error from ROLLBACK can be ignored. A read transaction has no changes to lose, and the transaction
   // ends even if ROLLBACK fails.
   (void)state_->db->tryExec("ROLLBACK");

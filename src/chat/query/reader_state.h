@@ -40,7 +40,7 @@ struct Reader::State {
   // Runs `run` in the current read snapshot, and converts its exceptions to a STATE_UNREADABLE error.
   template <class Query>
   auto query(Query run) -> decltype(run()) {
-    base::ensure(in_snapshot, "a query must run between begin() and end()");
+    base::ensure(has_begun, "a query must run between begin() and end()");
     // Without a snapshot, each statement would see the newest commit, while the caches describe an older one.
     if (!has_snapshot()) {
       return std::unexpected(state_unreadable("an earlier query in the same read snapshot has failed"));
@@ -105,7 +105,7 @@ struct Reader::State {
   std::optional<Position> cached_at;
   RoomUnreadCounter unread_in_rooms{kRoomLane};
   RoomUnreadCounter unread_in_threads{kThreadLane};
-  bool in_snapshot = false;  // True between begin() and end(), even if SQLite has ended the snapshot early.
+  bool has_begun = false;  // True between begin() and end(), even if SQLite has ended the snapshot early.
 };
 
 }  // namespace parley::chat
