@@ -44,6 +44,11 @@ namespace parley::base {
   return starts_with_web_scheme(text) || starts_with_ignoring_case(text, "mailto:");
 }
 
+// Whether `text` starts with the "](" that separates a named link's label from its destination.
+[[nodiscard]] constexpr bool starts_with_end_of_label(std::string_view text) {
+  return text.starts_with("](") && starts_with_link_scheme(text.substr(2));
+}
+
 // Whether a URL continues with the byte `text[at]`, given that the previous byte belongs to the URL. The
 // characters that end a URL are mainly spaces, control characters, double quotation marks, angle brackets,
 // and CJK and Arabic punctuation. A "|" also ends a URL, because it may be the end of a table cell.

@@ -144,13 +144,6 @@ std::optional<std::size_t> find_code_span_end(std::string_view line, std::size_t
   return std::nullopt;
 }
 
-// Whether `text[at]` starts the "](" between a named link's label and its destination. This test must agree
-// with could_end_label() in webhooks/markdown/escaping.cc. Otherwise a URL in a webhook's text could end
-// early here, and an unescaped "@" in that URL would become a mention.
-bool ends_label(std::string_view text, std::size_t at) {
-  return text.substr(at).starts_with("](") && base::starts_with_link_scheme(text.substr(at + 2));
-}
-
 }  // namespace
 
 std::vector<std::string_view> lines_outside_code_blocks(std::string_view body) {
@@ -208,10 +201,13 @@ std::size_t url_length_at(std::string_view line, std::size_t at) {
       !(base::starts_with_link_scheme(rest) || base::starts_with_ignoring_case(rest, "www."))) {
     return 0;
   }
-  const bool is_destination = at >= 2 && ends_label(line, at - 2);
+  const bool is_destination = at >= 2 && base::starts_with_end_of_label(line.substr(at - 2));
   int open_parentheses = 0;
   std::size_t length = 0;
-  for (; length < rest.size() && base::continues_url(rest, length) && !ends_label(rest, length); ++length) {
+  for (; length < rest.size() && base::continues_url(rest, length); ++length) {
+    if (base::starts_with_end_of_label(rest.substr(length))) {
+      break;
+    }
     open_parentheses += (rest[length] == '(' ? 1 : 0) - (rest[length] == ')' ? 1 : 0);
     if (is_destination && open_parentheses < 0) {
       break;

@@ -54,7 +54,8 @@ class LiteralEscaper {
         continue;
       }
       escaped += text_[at];
-      if (is_literal && (could_end_label(at) || (!is_in_url && could_start_markup(at)))) {
+      const bool could_end_label = base::starts_with_end_of_label(text_.substr(at));
+      if (is_literal && (could_end_label || (!is_in_url && could_start_markup(at)))) {
         escaped += kWordJoiner;
       }
     }
@@ -79,10 +80,6 @@ class LiteralEscaper {
   [[nodiscard]] bool could_delimit_code(std::size_t at) const {
     return has_several_backticks_ &&
            (!base::is_ascii_alphanumeric(line_.before(at)) || line_.at(at + 1) == '`');
-  }
-
-  [[nodiscard]] bool could_end_label(std::size_t at) const {
-    return text_[at] == ']' && line_.at(at + 1) == '(' && base::starts_with_link_scheme(text_.substr(at + 2));
   }
 
   [[nodiscard]] bool could_start_markup(std::size_t at) const {
