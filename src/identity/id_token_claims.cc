@@ -40,7 +40,8 @@ bool scalar_equals(const Json& scalar, std::string_view value) {
 }
 
 // Returns the claim at `path`, or null. A dot either separates two names or is part of a name, as in the
-// client ID "chat.example.org". The whole path is tried as one name first, and then each dot from the left.
+// client ID "chat.example.org". The function first tries the whole path as one name. It then tries to split
+// the path at each dot, from left to right, and returns the first claim that it finds.
 const Json& find_claim(const Json& object, std::string_view path) {
   if (object.is_object() && !object.contains(path)) {
     for (std::size_t dot = path.find('.'); dot != std::string_view::npos; dot = path.find('.', dot + 1)) {

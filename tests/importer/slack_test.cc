@@ -217,7 +217,8 @@ TEST_F(SlackTest, FilesThatAreNotAListAreAnError) {
             R"(general/2024-01-01.json, line 1: "files" must be a JSON array)");
 }
 
-// Returns a message whose block mentions the user group S1, followed by `tail`. `text` is the plain version.
+// Returns a message with the timestamp `second`. Its block mentions the user group S1, followed by `tail`.
+// `text` becomes the message's `text` field, from which the importer takes the group's label.
 std::string group_mention(int second, const std::string& text, const std::string& tail = "") {
   return fmt::format(R"({{"user": "U1", "ts": "{}", "text": "{}", "blocks": [{{"type": "rich_text",
       "elements": [{{"type": "rich_text_section", "elements": [
@@ -267,7 +268,7 @@ TEST_F(SlackTest, SlackbotInADirectConversationIsABot) {
   EXPECT_EQ(directory_.at(messages_.at(0).conversation).key, "people:U1,USLACKBOT");
 }
 
-TEST_F(SlackTest, EachNameOfAnIntegrationGetsABotOfItsOwn) {
+TEST_F(SlackTest, EachNameOfAnIntegrationGetsItsOwnAccount) {
   ASSERT_EQ(read_day(R"(
       {"ts": "1", "text": "a", "bot_id": "B1", "username": "Alice"},
       {"ts": "2", "text": "b", "bot_id": "B1", "username": "Bob"},

@@ -24,9 +24,9 @@ MessageId last_sent_before(Store& store, MessageId start, std::int64_t unix_ms) 
 DateFilter::DateFilter(Store& store, const SearchQuery& query)
     : query_(query), end_of_imports_(store.imports.end_of_imports(store.state_row.applied).value()) {
   if (query.since_unix_ms) {
-    // Imported messages are not in time order, but are older than the messages sent after the last import. If
-    // one of those later messages is too old for the query, the search can therefore skip all lower ids.
-    // Otherwise any imported message may match, so there is no lower bound.
+    // Imported messages are not in time order, but are assumed to be older than the messages sent after the
+    // last import. If one of those later messages is too old for the query, the search therefore skips all
+    // lower ids. Otherwise any imported message may match, so there is no lower bound.
     const MessageId too_old = last_sent_before(store, end_of_imports_, *query.since_unix_ms);
     above_ = too_old > end_of_imports_ ? too_old : MessageId();
   }

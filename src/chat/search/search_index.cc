@@ -576,7 +576,8 @@ base::Result<T> SearchIndex::with_file(Reader& reader, auto work) {
     }
     return work(store);
   });
-  // SQLite ends the read snapshot after a disk error in the state, so the index was not the cause.
+  // If the read snapshot has ended, the disk error was in the state and not in the index. Report the error as
+  // STATE_UNREADABLE instead of SEARCH_FAILED.
   if (!reader.has_snapshot()) {
     return std::unexpected(state_unreadable("a disk error has interrupted the search"));
   }

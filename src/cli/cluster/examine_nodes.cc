@@ -180,7 +180,8 @@ health::NodeObservation examine_node(const v1::Node& node, const v1::GetStatusRe
                ? std::vector<AddressProblem>()
                : probe_outside_hosts("--advertise-client", at.client_address(), status, deadline);
   });
-  // At another machine's loopback address, the local node would respond in place of `node`.
+  // Do not probe another node's client address if it is a loopback address. The probe would connect to this
+  // machine, and could mistake the local node for `node`.
   const bool can_reach_client_port = node.id() == status.node_id() || !at.hides_client_port();
   health::NodeObservation observation{
       .id = node.id(),

@@ -133,7 +133,7 @@ class InteractiveChat final : public client::WatchHandler {
     mailbox_.post([this] {
       show(
           fmt::format("-- messages may be missing here, because the node could not replay the missed events\n"
-                      "-- loading only the newest {} messages; run parley history to see the others",
+                      "-- loading only the newest {} messages; run parley history NAME to see the others",
                       kHistoryMessages));
       request_history();
     });

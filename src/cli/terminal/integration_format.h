@@ -18,8 +18,8 @@ namespace parley::cli {
 [[nodiscard]] std::string format_push_device(const v1::PushDevice& device);
 [[nodiscard]] std::string format_rate_limit(const v1::RateLimit& limit);
 
-// Prints one line for each delivery, and a warning if the deliveries of some nodes are missing.
-// If the list is empty, prints "no SUBJECT are recorded", where `subject` is, for example, "failed pushes".
+// Prints one line for each delivery, and a warning if some nodes did not respond. If the list is empty and
+// `as_json` is false, prints "no SUBJECT are recorded", where `subject` is, for example, "failed pushes".
 void print_deliveries(const v1::ListDeliveriesResponse& response, std::string_view subject, bool as_json);
 
 }  // namespace parley::cli

@@ -16,8 +16,8 @@ namespace {
 // not the message's author:
 // - The author of a Mattermost webhook's post is a bot. Earlier releases used the user who set up the
 //   webhook, whose name is still part of the message's key.
-// - A Slack integration has an account for each name under which it posts. Earlier releases used a single
-// bot.
+// - A Slack integration's post under an additional name belongs to a separate account. Earlier releases
+//   attributed all of the integration's posts to its bot.
 std::string author_in_checksum(const Message& message, const Directory& directory) {
   if (directory.message_keys_name_authors()) {
     return message.key.substr(message.key.find(':') + 1);

@@ -54,8 +54,9 @@ void fit_reactions(Message& message, std::string_view conversation, Report& repo
   }
 }
 
-// Each part of a split message has a key of its own. The correction is therefore dropped if either text needs
-// splitting, because a repeated import could otherwise add a part whose text is already imported.
+// Replaces `text` with `corrected_text`, unless either of the two is too long for one message. Each part of a
+// split message has its own key. If the two texts were split differently, a repeated import could add a part
+// whose text is already imported.
 void apply_correction(Message& message) {
   std::string corrected = std::exchange(message.corrected_text, {});
   if (!corrected.empty() && std::max(corrected.size(), message.text.size()) <= base::kMaxBodyBytes) {

@@ -35,7 +35,7 @@ std::string convert_mattermost_attachment(
   }
   std::vector<std::string> parts;  // In the order in which write_attachment() writes them.
   const auto take_part = [&](Json& object, const char* name) {
-    // A writer of its own keeps an unclosed code block from extending beyond the part.
+    // Use a separate writer for each part, so that an unclosed code block ends with that part.
     webhooks::MarkdownWriter writer(kUnlimitedTextBytes);
     writer.add_markdown(convert(base::trimmed(text_member(object, name))));
     if (std::string part = std::move(writer).finish().text; !part.empty()) {

@@ -46,8 +46,9 @@ struct Person {
   // If not empty, this text identifies the person across exports in place of `key`. It is set for export
   // formats in which `key` is a user name, because names can change.
   std::string identity;
-  // Set if this person stands for one of the further names under which a Slack integration posts. It is the
-  // `key` of the integration's own bot. Such a person becomes a disabled account, and not a bot.
+  // Set only if this person represents an additional name under which a Slack integration posts. The value is
+  // the `key` of the integration's bot. Although `is_bot` is true, such a person is imported as a disabled
+  // ordinary account, so that it does not count towards the chat's limit on bots.
   std::string integration_key;
   // True if the profile differs from the one that an earlier import stored. The Directory sets this.
   bool has_changed = false;
@@ -116,10 +117,10 @@ struct Message {
   // key of that first message, and `thread_key` is empty. If an earlier import has added the first message,
   // the reply is still imported into its thread. Otherwise the reply is imported as an ordinary message.
   std::string absent_thread_key;
-  // Keys depend on `text`: its checksum tells apart two messages with the same key, and its length decides
-  // how many parts the message has. A repeated import must produce the keys of earlier releases, so a reader
-  // must keep converting `text` as those releases did. A reader that has a better conversion puts the result
-  // here. If this field is not empty, fit_to_limits() uses it in place of `text` where no key changes.
+  // An improved conversion of the message's text, or empty. `text` itself must be converted as in earlier
+  // releases, because a repeated import must produce the same keys. Keys depend on `text` in two ways: its
+  // checksum distinguishes two messages with the same key, and its length decides how the message is split.
+  // fit_to_limits() replaces `text` with this field, unless either of the two is too long for one message.
   std::string corrected_text;
 };
 

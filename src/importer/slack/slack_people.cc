@@ -32,14 +32,15 @@ PersonId SlackPeople::find_or_add_author(const Json& message, ConversationId con
   const PersonId sender = find_or_add_sender(message);
   const Person& bot = directory_.at(sender);
   const std::string name = text_member(message, "username");
-  // If the integration's bot is a member of the conversation, it stays the author. Another author would move
-  // the message out of a direct conversation.
+  // If the integration's bot is a member of the conversation, keep the bot as the author. History::add()
+  // would move a non-member's message from a direct conversation into a separate room.
   if (name.empty() || bot.key != text_member(message, "bot_id") ||
       directory_.at(conversation).members.contains(sender)) {
     return sender;
   }
-  // The integration's own bot stands for the first name that appears in the export. But if an earlier import
-  // created that bot under a different name (`has_changed`), this name needs its own account.
+  // Use the integration's bot if the message was posted under that bot's name. The exception is a bot that an
+  // earlier import created with a different profile (`has_changed`). Its account may belong to another of the
+  // integration's names, so `name` gets a separate account.
   if (chat::fold_name(name) == chat::fold_name(bot.display_name) && !bot.has_changed) {
     return sender;
   }

@@ -25,7 +25,9 @@ class SlackPeople {
 
   // Returns the user with this id. If the export does not list that user, adds a disabled account.
   PersonId find_or_add_user(const std::string& id);
-  // An integration, such as a bridge to another chat, can post under many names. Each name gets an account.
+  // Returns the message's author, and adds the author if necessary. An integration, such as a bridge to
+  // another chat, can post under many names. Each name other than that of the integration's bot gets its own
+  // account, unless the message has a `user` or the bot is a member of `conversation`.
   PersonId find_or_add_author(const Json& message, ConversationId conversation);
 
  private:

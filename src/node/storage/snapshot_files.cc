@@ -101,9 +101,10 @@ wal::DiskResult<void> quarantine_state_file(wal::FileSystem& files, const std::s
   if (!names) {
     return std::unexpected(names.error());
   }
-  // Durably rename the database before its companion files. SQLite's WAL may hold the mark that the state has
-  // diverged, and only the checksum file reveals a damaged page, so the database alone could appear healthy.
-  // Companion files that an interruption leaves behind do no harm, because a new database discards them.
+  // Rename the database, and sync the folder, before renaming the companion files. In the opposite order, a
+  // crash could leave the database without them, and a bad state could then appear healthy: SQLite's WAL may
+  // hold the mark that the state has diverged, and only the checksum file reveals a damaged page. Companion
+  // files that a crash leaves behind do no harm, because a new database discards them.
   if (std::ranges::contains(*names, file)) {
     const auto renamed = files.rename(folder + "/" + file, folder + "/" + kQuarantinedFile).and_then([&] {
       return files.sync_folder(folder);

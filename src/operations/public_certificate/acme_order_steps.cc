@@ -162,10 +162,11 @@ void handle_failed_validation(StepContext& context, const acme::Challenge& chall
   context.state.order = {};
 }
 
-// Returns true if the validation has failed although the authorization is still pending. step-ca reports
-// failures in this way, and does not retry by itself. It marks the challenge as invalid after a wrong answer,
-// but only sets the challenge's error after a failed connection. A challenge that is `processing` has not
-// failed even if it has an error, because the server is still retrying (RFC 8555, section 8.2).
+// Returns true if the validation has failed although the authorization is still pending. The ACME server
+// step-ca reports failures in this way, and does not retry by itself. After a wrong answer, step-ca marks the
+// challenge as invalid. After a failed connection, it sets the challenge's error and leaves the challenge
+// pending. A challenge that is `processing` has not failed even if it has an error, because the server is
+// still retrying (RFC 8555, section 8.2).
 bool has_validation_failed(const acme::Challenge& challenge, const StoredOrder& order) {
   return challenge.status == acme::Status::invalid ||
          (challenge.status == acme::Status::pending && order.is_validation_requested && challenge.problem);

@@ -89,8 +89,9 @@ struct RateHistory {
 // the task asks the server to revoke the certificate.
 struct FormerKeys {
   std::vector<StoredAccount> exposed_accounts;
-  // The five most recently replaced certificates, until they expire. Each is kept with its key, so that the
-  // certificate can be revoked if the key later counts as exposed. Each `chain_pem` holds only the
+  // Up to five of the most recently replaced certificates from the current ACME server. Each is kept with its
+  // key, so that the certificate can be revoked if the key later counts as exposed. A certificate is removed
+  // once it is revoked, or at the first replacement after it has expired. Each `chain_pem` holds only the
   // certificate, not its issuers.
   std::vector<StoredCertificate> certificates;
   std::int64_t retry_unix_s = 0;

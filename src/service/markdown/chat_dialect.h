@@ -21,7 +21,8 @@ namespace parley::service {
 [[nodiscard]] std::string mask_literal_markup(std::string_view line);
 
 // Returns the length of the URL at `line[at]`, or 0 if no URL starts there. A period or comma at the end of
-// the URL is counted too. A URL in a named link does not extend past the link's label or its destination.
+// the URL is counted too. In a named link, a URL in the label ends before the "](", and the destination ends
+// before the link's closing parenthesis.
 [[nodiscard]] std::size_t url_length_at(std::string_view line, std::size_t at);
 
 // Whether an accented Latin letter or a combining accent starts at `text[at]`.

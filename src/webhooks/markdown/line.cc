@@ -39,8 +39,9 @@ void append_markup(MarkedLine& line, std::string_view markup, Style style) {
 }
 
 void append_code(MarkedLine& line, const Span& span) {
-  // A backtick directly after a letter or digit does not start inline code, and one directly after another
-  // backtick would merge with it. In these cases, insert an invisible word joiner first.
+  // A backtick directly after a digit or a Latin or Cyrillic letter does not start inline code, and one
+  // directly after another backtick would merge with it. In these cases, insert an invisible word joiner
+  // first. Only the previous byte is examined, so every non-ASCII character is treated as a letter.
   const char previous = line.before(line.text.size());
   if (base::is_ascii_alphanumeric(previous) || !is_ascii(previous) || previous == '`') {
     append_literal(line, kWordJoiner, {});

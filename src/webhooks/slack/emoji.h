@@ -20,8 +20,8 @@ namespace parley::webhooks {
 // "main.go:100:" and "std::thread::id" intact.
 [[nodiscard]] std::string replace_shortcodes(std::string_view text);
 
-// Like replace_shortcodes(), but looks up each name with `find` instead of find_emoji().
 using EmojiFinder = std::optional<std::string_view> (*)(std::string_view name);
+// Like replace_shortcodes(), but looks up each name with `find` instead of find_emoji().
 [[nodiscard]] std::string replace_shortcodes_with(std::string_view text, EmojiFinder find);
 
 // Like replace_shortcodes(), but also skips the code spans and the fenced code blocks of Markdown.

@@ -231,8 +231,9 @@ function ProviderSection(props: SectionProps) {
     changed,
   } = props;
   const { run, problem } = useAction();
-  // A new key empties the form, once the reloaded settings have no provider. The key does not change when a provider
-  // is added, so that the form keeps the focus and its "Saved." status.
+  // Changing `formKey` makes Preact recreate the form with empty fields. This happens when the reloaded settings have
+  // no provider. Adding a provider leaves `formKey` unchanged, so that the form keeps the focus and its "Saved."
+  // status.
   const [formKey, setFormKey] = useState(0);
   const isOff = !provider;
   useLayoutEffect(() => {

@@ -45,7 +45,8 @@ export function conversationsInActivity(
 ): ConversationRow[] {
   const countOf = (row: ConversationRow): number => {
     if (!row.room || !activity.isAvailable.value) return row.forMe - activity.unreadInDirectThreads(row.id);
-    // Activity lists a group's mentions and followed threads as separate entries.
+    // A group counts as an unread conversation only if its notification level is "all". At the other levels, only its
+    // mentions and followed threads matter, and Activity already lists those as separate entries.
     return isDirect(row) && row.level === 'all' ? row.unread : 0;
   };
   return rows.map((row) => ({ ...row, forMe: countOf(row) })).filter(({ forMe }) => forMe > 0);

@@ -23,9 +23,9 @@ interface PendingAction {
   readonly start: () => void;
 }
 
-// Runs one action at a time. An action that is requested while another is pending is ignored, so that a double
-// click acts only once. If the caller passes a `key` that differs from the key of the last pending action, such as
-// the id of another row, the new action waits for its turn instead. A failure discards the waiting actions.
+// Runs one action at a time. A new action is ignored if its `key` equals that of the last pending action, so that a
+// double click acts only once. Two omitted keys count as equal. An action with a different key, such as the id of
+// another row, waits for its turn. A failure discards the waiting actions.
 //
 // `finishedCount` increases whenever the last pending action has finished or an action has failed. Views use it as
 // a dependency, to reload the data that the actions may have changed.
