@@ -171,8 +171,14 @@ test('a passkey is added, used and removed', async ({ open, person }) => {
   await chat.logIn(ann.name);
   await press(page, 'Use passkey');
 
-  await press(await chat.openSettings(), 'Replace…');
-  await press(page, 'Replace');
+  await test.step('Settings stays open while the recovery codes are being replaced', async () => {
+    const release = await holdCalls(page, 'CreateRecoveryCodes');
+    await press(await chat.openSettings(), 'Replace…');
+    await press(page, 'Replace');
+    await press(settings, 'Close');
+    await expect(settings.getByText('still in progress')).toBeVisible();
+    release();
+  });
   await expectCodesStayOpen(page);
   expect(await saveRecoveryCodes(page)).not.toContain(codes[0]);
   await expectAccessible(settings.getByText('Work laptop'));

@@ -2,12 +2,9 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Outcome } from '../../model/contract/common';
-import { Dialog, useKeepDialogOpen } from './dialog';
+import { Dialog } from './dialog';
 import { ErrorNotice } from './form_controls';
-
-// The longest time for which a busy form refuses to close. This equals the usual timeout of an API call. The limit is
-// needed because an action can also wait for something without a timeout, such as a passkey prompt.
-const kMaxRefusal_ms = 10_000;
+import { useRefusalToClose } from './refusal_to_close';
 
 interface ActionFormProps<T> {
   readonly action: string; // The label of the submit button.
@@ -18,23 +15,6 @@ interface ActionFormProps<T> {
   readonly cancel?: () => void;
   readonly status?: string | false; // Shown beside the buttons.
   readonly children: ComponentChildren;
-}
-
-// Closing a form does not cancel its request, but would hide the result, which may be an error or recovery codes that
-// are returned only once. While `isBusy` is true, this hook therefore keeps the surrounding dialog open, for at most
-// kMaxRefusal_ms after the first attempt to close it. While the returned `refuse` is defined, the form's Cancel button
-// must call it instead of closing the form.
-function useRefusalToClose(isBusy: boolean) {
-  const [phase, setPhase] = useState<'not_asked' | 'refusing' | 'expired'>('not_asked');
-  useLayoutEffect(() => {
-    if (!isBusy) setPhase('not_asked');
-    if (!isBusy || phase !== 'refusing') return undefined;
-    const timer = setTimeout(() => setPhase('expired'), kMaxRefusal_ms);
-    return () => clearTimeout(timer);
-  }, [isBusy, phase]);
-  const refuse = isBusy && phase !== 'expired' ? () => setPhase('refusing') : undefined;
-  useKeepDialogOpen(refuse);
-  return { refuse, isRefusing: isBusy && phase === 'refusing' };
 }
 
 // If the children include a Field with the prop `first`, that Field takes the focus when the form appears and
@@ -53,7 +33,7 @@ export function ActionForm<T>({
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string>();
   // A form without a Cancel button is only one part of a larger view, so it does not keep that view open.
-  const { refuse, isRefusing } = useRefusalToClose(isBusy && cancel !== undefined);
+  const { refuse, refusalNotice } = useRefusalToClose(isBusy && cancel !== undefined);
   const focus = (): void => {
     const field = form.current?.querySelector<HTMLInputElement>('input[data-first-focus]');
     field?.focus();
@@ -78,11 +58,7 @@ export function ActionForm<T>({
     <form ref={form} class="stack" onSubmit={(event) => void run(event)}>
       {children}
       <ErrorNotice text={problem} />
-      {isRefusing && (
-        <div class="notice" role="status">
-          The request is still in progress. Please wait for the result.
-        </div>
-      )}
+      {refusalNotice}
       <div class="dialog-actions">
         {status !== undefined && <p role="status">{status}</p>}
         {cancel && (

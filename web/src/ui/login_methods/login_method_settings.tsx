@@ -5,6 +5,7 @@ import { ConfirmButton } from '../controls/confirm_button';
 import { Dialog } from '../controls/dialog';
 import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { Entry } from '../controls/paged_list';
+import { useRefusalToClose } from '../controls/refusal_to_close';
 import { useAction } from '../state/query_hooks';
 import { useView } from '../state/view_state';
 import { dateTimeLabel } from '../text/time_format';
@@ -51,13 +52,22 @@ function FactorList({ logins, methods: { factors, recoveryCodesLeft }, changed }
   const { run, problem } = useAction();
   const { guard, loginDialog } = useRecentLogin();
   const [codes, setCodes] = useState<readonly string[]>();
+  const [isReplacing, setReplacing] = useState(false);
+  const { refusalNotice } = useRefusalToClose(isReplacing);
   const remove = (id: string): void =>
-    run(() => guard(() => logins.removeFactor(BigInt(id)), { name: 'remove_factor', argument: id }), changed);
-  const replaceCodes = (): void =>
     run(
-      () => guard(() => logins.createRecoveryCodes(), { name: 'create_recovery_codes', argument: '' }),
-      setCodes,
+      () => guard(() => logins.removeFactor(BigInt(id)), { name: 'remove_factor', argument: id }),
+      changed,
+      id,
     );
+  const replaceCodes = (): void =>
+    run(() => {
+      setReplacing(true);
+      return guard(() => logins.createRecoveryCodes(), {
+        name: 'create_recovery_codes',
+        argument: '',
+      }).finally(() => setReplacing(false));
+    }, setCodes);
   useResumed('remove_factor', remove);
   useResumed('create_recovery_codes', replaceCodes);
   const closeCodes = (): void => {
@@ -86,6 +96,7 @@ function FactorList({ logins, methods: { factors, recoveryCodesLeft }, changed }
         </Entry>
       </ul>
       <ErrorNotice text={problem} />
+      {refusalNotice}
       {codes && (
         <Dialog title="New recovery codes" ignoresBackdrop close={closeCodes}>
           <div class="dialog-body">
