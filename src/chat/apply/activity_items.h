@@ -1,6 +1,6 @@
 // ActivityItems creates, changes and erases activity items. It erases old items of an account that has too
-// many. It also keeps track of the item budget, which limits how many items the commands of all clients may
-// change in one second. Private to chat, and used only on the apply thread.
+// many. It also keeps track of the item budget, which limits how many items all sends, edits and retractions
+// together may change in one second. Private to chat, and used only on the apply thread.
 #pragma once
 
 #include <cstddef>

@@ -40,9 +40,9 @@ std::optional<std::int64_t> first_expiry_ms(Store& store) {
 // enough to starve all other work. The deferred changes get a minimum share of the budget even if the other
 // work has used it up.
 //
-// From format 6 on, applying deferred changes produces an event, and a watcher can receive only one event for
-// each log position. If the other work has produced an event, the deferred changes therefore wait, and get
-// the whole next Sweep for themselves.
+// From format 6 on, applying deferred changes records an event, and a log position can have only one stored
+// event. If the other work has produced any event, even one that is not stored, the deferred changes
+// therefore wait, and get the whole next Sweep for themselves.
 CommandResult CommandExecutor::apply(const Sweep&) {
   std::size_t budget = limits_.max_rows_per_command;
   const Task reservation{.kind = TaskKind::reserve_for_deferred_changes};
