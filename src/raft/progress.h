@@ -8,8 +8,8 @@
 //              (SnapshotOffer), until the peer acknowledges an index that the log still covers.
 //
 // Lost appends and offers are detected through the periodic heartbeats. If the peer responds to such a
-// heartbeat while an append or offer that was sent before it is still unacknowledged, the leader probes or
-// offers again.
+// heartbeat while an append or offer that was sent before it is still unacknowledged, the leader repeats the
+// probe or the offer. In the `replicate` state, the leader sends an empty append instead.
 #pragma once
 
 #include <cstddef>

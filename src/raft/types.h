@@ -50,8 +50,9 @@ struct Configuration {
   // If true, the leader leaves the joint configuration automatically once it is committed.
   bool leaves_joint_by_itself = false;
   // The most recently removed members, oldest first, including members that will be gone once the cluster
-  // leaves the joint configuration. These incarnations must not rejoin. The code that proposes a new
-  // configuration updates the list with remember_removed().
+  // leaves the joint configuration. Core and MembershipPolicy neither update nor enforce this list. To keep
+  // these incarnations from rejoining, the caller must call remember_removed() before it proposes a
+  // configuration, and must check the list before it admits a node.
   std::vector<Member> removed{};
   bool operator==(const Configuration&) const = default;
 };

@@ -138,7 +138,8 @@ class MembershipPolicy {
   // `force` is set. `force` overrides no other check.
   [[nodiscard]] PolicyResult remove(const Core& core, NodeId id, bool force) const;
   // Declares that this member's log is permanently lost, and demotes the member to a learner. A node with the
-  // same id and an empty log can then replace the member through admit().
+  // same id and an empty log can replace the member through admit(), but only once the member has been
+  // inactive for `lives_ticks`.
   [[nodiscard]] PolicyResult replace(const Core& core, NodeId id) const;
   // Transfers leadership to the node `to`, or to the best other voter if `to` is none. The new leader does
   // not hand over to another voter just because that voter has a higher priority.
