@@ -49,6 +49,8 @@ struct ReadReady {
 struct FetchRequest {
   Member peer;
   Index first;
+  // The limit for the entries' total size. Supply the entry at `first` even if it alone exceeds the limit, or
+  // else the core repeats the request forever.
   std::size_t max_size_bytes = 0;
   bool operator==(const FetchRequest&) const = default;
 };
@@ -208,7 +210,7 @@ class Core {
   // Discards the log up to `point`, which must already be applied. Call this before deleting the entries from
   // disk, so that the core ignores the result of any fetch of those entries that is still in progress. Peers
   // that need the discarded entries get a snapshot. The caller must ensure that the state machine has synced
-  // `point` (docs/protocol.md, rule 7).
+  // `point` (docs/protocol.md, rule 7). Does nothing if the log is already compacted up to `point`.
   void compacted(const CompactionPoint& point);
   // On a leader, returns the index of the oldest offered snapshot that a peer may still be fetching. Only
   // peers that responded within the election timeout are considered. A peer that installs this snapshot will

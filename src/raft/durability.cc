@@ -21,9 +21,9 @@ bool supersedes(const Message& later, const Message& earlier) {
          !earlier_response->rejected && later_response->match_index >= earlier_response->match_index;
 }
 
-std::uint64_t Durability::start_batch(Index last) {
+std::uint64_t Durability::start_batch(Index last, Term term) {
   ++last_batch_;
-  in_flight_.push_back({.number = last_batch_, .last = last});
+  in_flight_.push_back({.number = last_batch_, .last = last, .term = term});
   return last_batch_;
 }
 
@@ -38,6 +38,7 @@ std::optional<Index> Durability::finish_batch(std::uint64_t number) {
   std::optional<Index> stored;
   while (!in_flight_.empty() && in_flight_.front().number <= number) {
     stored = std::max(stored.value_or(Index()), in_flight_.front().last);
+    stored_term_ = std::max(stored_term_, in_flight_.front().term);
     in_flight_.pop_front();
   }
   finished_batch_ = std::max(finished_batch_, number);

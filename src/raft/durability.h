@@ -32,9 +32,13 @@ namespace parley::raft {
 
 class Durability {
  public:
-  // Registers a new batch and returns its number. `last` is the index at which the log on disk will end once
-  // the batch is stored.
-  [[nodiscard]] std::uint64_t start_batch(Index last);
+  Durability() = default;
+  // `stored_term` is the node's current term according to its disk.
+  explicit Durability(Term stored_term) : stored_term_(stored_term) {}
+
+  // Registers a new batch and returns its number. Once the batch is stored, the log on disk will end at the
+  // index `last`, and the node's current term on disk will be `term`.
+  [[nodiscard]] std::uint64_t start_batch(Index last, Term term = Term());
   // Records that the entries at `index` and later were overwritten, so the batches in flight no longer
   // confirm them.
   void truncate_from(Index index);
@@ -55,6 +59,8 @@ class Durability {
 
   [[nodiscard]] std::uint64_t last_batch() const { return last_batch_; }
   [[nodiscard]] std::uint64_t finished_batch() const { return finished_batch_; }
+  // The term in which the node would restart if it crashed now.
+  [[nodiscard]] Term stored_term() const { return stored_term_; }
 
   bool operator==(const Durability&) const = default;
 
@@ -62,6 +68,7 @@ class Durability {
   struct Batch {
     std::uint64_t number = 0;
     Index last;
+    Term term;
     bool operator==(const Batch&) const = default;
   };
   struct Held {
@@ -71,6 +78,7 @@ class Durability {
   };
   std::uint64_t last_batch_ = 0;
   std::uint64_t finished_batch_ = 0;
+  Term stored_term_;
   std::deque<Batch> in_flight_;
   std::deque<Held> held_;
 };

@@ -15,6 +15,7 @@
 
 #include "raft/random.h"
 #include "scripted_cluster.h"
+#include "testing.h"
 
 namespace parley::raft::testing {
 namespace {
@@ -382,6 +383,14 @@ TEST(CoreValue, CopyCanBeAssignedToMovedFromCore) {
   const Core moved = std::move(core);
   core = moved;
   EXPECT_TRUE(core == moved);
+}
+
+TEST(CoreCompaction, PointFromBeforeAnInstalledSnapshotIsIgnored) {
+  Core core(Config{.self = member(1)}, RecoveredLog{}, Index());
+  const Configuration newer{.voters = members({1, 4, 5})};
+  ASSERT_TRUE(core.install({.index = Index(200), .term = Term(2), .configuration = newer}));
+  core.compacted({.index = Index(100), .term = Term(2), .configuration = {.voters = members({1, 2, 3})}});
+  EXPECT_EQ(core.configuration().voters, newer.voters);
 }
 
 TEST(RandomRuns, ThreeNodes) {

@@ -111,7 +111,11 @@ void deliver(CoreState& state, Entry entry) {
   state.output.committed.push_back(std::move(entry));
 }
 
+// Nothing is delivered until the current term is stored (docs/consensus.md, C9).
 bool is_deliverable(const CoreState& state, Index index) {
+  if (state.durability.stored_term() < state.term()) {
+    return false;
+  }
   return index <= std::min(state.commit, state.log.stored());
 }
 
@@ -188,7 +192,7 @@ void start_batch(CoreState& state) {
   }
   batch.installed = std::exchange(state.installed, std::nullopt);
   batch.entries = state.log.hand_over();
-  batch.number = state.durability.start_batch(state.log.last());
+  batch.number = state.durability.start_batch(state.log.last(), state.term());
   state.output.store = std::move(batch);
 }
 
@@ -328,6 +332,10 @@ bool Core::install(const CompactionPoint& point) {
 
 void Core::compacted(const CompactionPoint& point) {
   base::ensure(point.index <= state_->unapplied.applied, "only applied entries may be compacted");
+  // Ignore an outdated point, such as one that was chosen before install(). Its configuration may be old.
+  if (point.index <= state_->log.compaction().index) {
+    return;
+  }
   state_->log.compact(point);
   state_->membership.compact(point);
 }

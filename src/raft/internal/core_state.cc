@@ -23,6 +23,7 @@ CoreState::CoreState(Config core_config, RecoveredLog recovered, Index applied)
       handed_hard_state(recovered.hard_state),
       membership(recovered.compaction.configuration, recovered.configurations),
       log(std::move(recovered)),
+      durability(hard_state.term),
       commit(std::max(log.compaction().index, applied)),
       random(per_node_seed(config)) {
   base::ensure(config.validate().has_value(), "the Config must be valid");

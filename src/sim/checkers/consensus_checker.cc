@@ -91,10 +91,13 @@ void ConsensusChecker::check_leader_has_entry(const raft::Member& leader, const 
 void ConsensusChecker::check_commit(const raft::Member& member, const Observation& observed) {
   const raft::Core& core = *observed.core;
   const raft::Index commit = core.commit_index();
+  const bool leads = core.role() == raft::Role::leader;
   if (commit <= log_checker_.committed()) {
+    if (leads || observed.role == raft::Role::leader) {
+      log_checker_.on_commit_repeated(commit, core.term());
+    }
     return;
   }
-  const bool leads = core.role() == raft::Role::leader;
   if (!leads && observed.role != raft::Role::leader) {
     history_.report_violation(
         fmt::format("node {} considers entry {} committed, but no leader has committed it", member.id.value(),

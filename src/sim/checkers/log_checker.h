@@ -5,6 +5,8 @@
 //   - A member votes for at most one candidate in a term.
 //   - Logs that share an (index, term) are identical up to it, and committed entries are never overwritten.
 //   - Entries are applied in order, and only if they are committed and stored locally.
+//   - A member applies an entry only once its stored term has reached the term in which the entry was
+//     committed.
 //   - Appends and the apply queue respect the flow limits in raft::FlowConfig.
 //
 // Unlike any real node, the checker sees all disks at once. It reports violations to the HistoryChecker. Not
@@ -56,6 +58,10 @@ class LogChecker {
   void on_send(const raft::Message& message);
   // Records that the entry at committed() + 1 has `term`, and was committed by the leader of `committed_in`.
   void on_commit(raft::Term term, raft::Term committed_in) { committed_.push_back({term, committed_in}); }
+  // Records that the leader of `term` has the commit index `commit`, which must not exceed committed(). If
+  // acknowledgements are delayed, a deposed leader can commit entries after its successor has done so. Those
+  // entries then count as committed in the earlier term.
+  void on_commit_repeated(raft::Index commit, raft::Term term);
   // Records that the member has switched to a snapshot, which advances its applied index to `position`. The
   // applied index never goes back, so a lower `position` or none has no effect.
   void on_snapshot_installed(const raft::Member& member, raft::Index position);
@@ -109,7 +115,7 @@ class LogChecker {
   };
   struct Committed {
     raft::Term term;
-    raft::Term committed_in;  // The term of the leader that committed the entry.
+    raft::Term committed_in;  // The lowest term of a leader that committed the entry.
   };
   // What the checker remembers about the entry with a given (index, term): a hash of its data, and the term
   // of the entry before it.
