@@ -107,6 +107,10 @@ void SnapshotInstaller::try_install_replacement() {
   if (!replacement_ || pending_switch_ || replacement_->index > log_.core().stored_index()) {
     return;
   }
+  // At that index, the log may still hold a deposed leader's entry. Wait until it has been overwritten.
+  if (log_.core().term_at(replacement_->index).value_or(replacement_->term) != replacement_->term) {
+    return;
+  }
   raft::CompactionPoint log_start = log_.core().compaction();
   const bool is_uncompacted = log_start.index.is_none();
   if (is_uncompacted) {

@@ -1,4 +1,5 @@
-// Tests what SnapshotInstaller does with the state file that a snapshot replaces, without threads or a disk.
+// Tests when SnapshotInstaller replaces a state file and what it does with the old file, without threads or a
+// disk.
 #include "node/snapshot/snapshot_installer.h"
 
 #include <gmock/gmock.h>
@@ -60,6 +61,38 @@ TEST_F(ReplacedStateFile, IsQuarantinedOnceTheJobQueueHasSpaceIfItHadDiverged) {
   EXPECT_THAT(ports_.jobs,
               Contains(VariantWith<QuarantineStateFile>(Field(&QuarantineStateFile::file, "state.db"))));
   EXPECT_FALSE(ports_.has_deleted("state.db"));
+}
+
+TEST_F(ReplacedStateFile, StaysWhileTheLogHasADifferentEntryAtTheSnapshotsPosition) {
+  const raft::BootstrapRecord bootstrap{.configuration = {.voters = raft::testing::members({1, 2, 3})},
+                                        .state_seed = std::string(32, 's')};
+  // Node `term` is the leader of that term. It sends entry 2, and this node stores the entry.
+  const auto store_entry_2 = [&](std::uint32_t term) {
+    log_.step({.from = raft::testing::member(term),
+               .to = raft::testing::member(1),
+               .term = raft::Term(term),
+               .body = raft::AppendRequest{.prev_index = raft::Index(1),
+                                           .prev_term = raft::Term(1),
+                                           .commit = raft::Index(1),
+                                           .entries = {raft::testing::entry(2, term)}}});
+    (void)log_.take_output(SteadyTime());
+    log_.on_persisted(last_batch_);
+    (void)log_.take_output(SteadyTime());
+    installer_.tick(/*is_bootstrapped=*/true, /*may_compact=*/false, /*can_leader_send=*/true, SteadyTime());
+  };
+  log_.bootstrap(bootstrap);
+  store_entry_2(2);
+
+  installer_.on_apply_health({.reason = "damaged", .needs_snapshot = true});
+  const raft::CompactionPoint point{.index = raft::Index(2),
+                                    .term = raft::Term(3),
+                                    .configuration = bootstrap.configuration,
+                                    .founding = bootstrap};
+  ASSERT_FALSE(installer_.install_snapshot({.job = {.file = "state-2.db", .point = point}}));
+  EXPECT_FALSE(installer_.take_pending_switch().has_value());
+
+  store_entry_2(3);
+  EXPECT_TRUE(installer_.take_pending_switch().has_value());
 }
 
 }  // namespace
