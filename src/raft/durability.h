@@ -37,7 +37,8 @@ class Durability {
   explicit Durability(Term stored_term) : stored_term_(stored_term) {}
 
   // Registers a new batch and returns its number. Once the batch is stored, the log on disk will end at the
-  // index `last`, and the node's current term on disk will be `term`.
+  // index `last`, and the node's current term on disk will be `term`. If `term` is omitted, the batch does
+  // not change stored_term().
   [[nodiscard]] std::uint64_t start_batch(Index last, Term term = Term());
   // Records that the entries at `index` and later were overwritten, so the batches in flight no longer
   // confirm them.
@@ -59,7 +60,7 @@ class Durability {
 
   [[nodiscard]] std::uint64_t last_batch() const { return last_batch_; }
   [[nodiscard]] std::uint64_t finished_batch() const { return finished_batch_; }
-  // The term in which the node would restart if it crashed now.
+  // The newest term that is known to be stored. After a crash, the node restarts in this term or a later one.
   [[nodiscard]] Term stored_term() const { return stored_term_; }
 
   bool operator==(const Durability&) const = default;

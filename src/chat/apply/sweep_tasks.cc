@@ -38,8 +38,8 @@ void CommandExecutor::queue_account_tasks(AccountId account) {
 
 // Runs the queued tasks until `budget` is used up. Stops early once this Sweep has recorded an event, because
 // a log position can have only one stored event. An event that reports the end of a session is not stored,
-// but it also stops the tasks. Changing that needs a new state format, because old logs must replay
-// unchanged.
+// but it also stops the tasks. Letting the tasks continue after such an event would need a new state format,
+// because old logs must replay unchanged.
 void CommandExecutor::sweep_tasks(std::size_t& budget) {
   while (budget > 0 && !has_recorded_event_ && events_.empty()) {
     auto task = store_.tasks.first();

@@ -84,7 +84,7 @@ constexpr auto kReasons = std::to_array<DescribedReason>({
       "Messages of an unknown conversation; if its name looks garbled, pass the original zip file"}},
     {Reason::missing_folder,
      {Effect::skipped, "MISSING_FOLDER",
-      "The messages of channels that have no folder; the channel is empty or the export is incomplete"}},
+      "Messages of channels without a folder; either those channels are empty or the export is incomplete"}},
     {Reason::empty_message, {Effect::skipped, "EMPTY_MESSAGE", "Messages with neither text nor files"}},
     {Reason::repeated_message,
      {Effect::skipped, "REPEATED_MESSAGE",

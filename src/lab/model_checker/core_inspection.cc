@@ -176,14 +176,15 @@ std::uint64_t heartbeat_round(const raft::Core& core) { return core.machine().as
 // the random generator, and the fields that take_output() resets. It also leaves out CoreState's fields for
 // reads, fetches and snapshots, because the model never uses those three features.
 std::optional<NodeKey> key_of(const ModelNode& node) {
-  const auto& [config, hard_state, handed_hard_state, membership, log, durability, commit, unapplied,
-               fetching_for_self, self_fetch_not_before, self_fetch_waits_for_apply, role, now,
+  const auto& [config, hard_state, handed_hard_state, membership, log, durability, commit, deliverable_commit,
+               unapplied, fetching_for_self, self_fetch_not_before, self_fetch_waits_for_apply, role, now,
                election_elapsed, election_timeout, campaign_allowed, may_defer_commit_notice, random,
                next_read_request_id, installed, reported_leadership, output] = node.core().machine();
   NodeKey key;
   KeyWriter lasting(key.lasting);
-  lasting(config.self, hard_state.term, entries_of(node.core()), log.stored(), commit, unapplied.applied,
-          membership.current_index(raft::Index()), campaign_allowed, may_defer_commit_notice);
+  lasting(config.self, hard_state.term, entries_of(node.core()), log.stored(), commit, deliverable_commit,
+          unapplied.applied, membership.current_index(raft::Index()), campaign_allowed,
+          may_defer_commit_notice);
   KeyWriter in_term(key.in_term);
   in_term(hard_state.voted_for, role.index());
   std::visit([&](const auto& data) { write_role(in_term, data); }, role);

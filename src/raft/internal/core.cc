@@ -111,12 +111,8 @@ void deliver(CoreState& state, Entry entry) {
   state.output.committed.push_back(std::move(entry));
 }
 
-// Nothing is delivered until the current term is stored (docs/consensus.md, C9).
 bool is_deliverable(const CoreState& state, Index index) {
-  if (state.durability.stored_term() < state.term()) {
-    return false;
-  }
-  return index <= std::min(state.commit, state.log.stored());
+  return index <= std::min(state.deliverable_commit, state.log.stored());
 }
 
 // Whether `entry` can be delivered without exceeding the limit on delivered but unapplied bytes. An entry
@@ -268,6 +264,7 @@ void Core::persisted(std::uint64_t batch_number) {
   if (const auto stored = state_->durability.finish_batch(batch_number)) {
     state_->log.mark_stored(*stored);
   }
+  update_deliverable_commit(*state_);
   release_held_messages(*state_);
   advance_commit(*state_);
 }

@@ -25,6 +25,7 @@ CoreState::CoreState(Config core_config, RecoveredLog recovered, Index applied)
       log(std::move(recovered)),
       durability(hard_state.term),
       commit(std::max(log.compaction().index, applied)),
+      deliverable_commit(commit),
       random(per_node_seed(config)) {
   base::ensure(config.validate().has_value(), "the Config must be valid");
   base::ensure(applied <= log.last(), "the applied index must not exceed the log's last index");
@@ -80,6 +81,13 @@ void truncate_log(CoreState& state, Index from) {
 
 void commit_up_to(CoreState& state, Index index) {
   state.commit = std::max(state.commit, std::min(index, state.log.last()));
+  update_deliverable_commit(state);
+}
+
+void update_deliverable_commit(CoreState& state) {
+  if (state.durability.stored_term() == state.term()) {
+    state.deliverable_commit = state.commit;
+  }
 }
 
 }  // namespace parley::raft

@@ -103,6 +103,9 @@ struct CoreState {
   Log log;
   Durability durability;
   Index commit;
+  // The commit index up to which entries may be delivered. It follows `commit`, but stays behind while the
+  // current term is not yet stored (docs/consensus.md, C9).
+  Index deliverable_commit;
   UnappliedEntries unapplied;
   bool fetching_for_self = false;  // A FetchRequest for the local state machine is outstanding.
   // If a fetch for the local state machine returns no entries, the fetch is not retried before this tick.
@@ -151,5 +154,7 @@ void truncate_log(CoreState& state, Index from);
 
 // Raises the commit index to `index`, but not beyond the end of the log. Never lowers it.
 void commit_up_to(CoreState& state, Index index);
+// Raises `deliverable_commit` to the commit index, provided that the current term is stored.
+void update_deliverable_commit(CoreState& state);
 
 }  // namespace parley::raft

@@ -88,6 +88,10 @@ void ConsensusChecker::check_leader_has_entry(const raft::Member& leader, const 
 // entry at that index must be from the leader's own term and be stored on a majority of the voters. Within
 // one iteration a leader may commit and then change the configuration or step down. So the commit is valid if
 // it fits the role and configuration from either before or after the iteration.
+//
+// If a leader's commit index is not the highest, records that this leader has committed those entries too. A
+// leader that has just stepped down is recorded with its new term, because its commit index may come from the
+// new leader.
 void ConsensusChecker::check_commit(const raft::Member& member, const Observation& observed) {
   const raft::Core& core = *observed.core;
   const raft::Index commit = core.commit_index();

@@ -58,9 +58,10 @@ class LogChecker {
   void on_send(const raft::Message& message);
   // Records that the entry at committed() + 1 has `term`, and was committed by the leader of `committed_in`.
   void on_commit(raft::Term term, raft::Term committed_in) { committed_.push_back({term, committed_in}); }
-  // Records that the leader of `term` has the commit index `commit`, which must not exceed committed(). If
-  // acknowledgements are delayed, a deposed leader can commit entries after its successor has done so. Those
-  // entries then count as committed in the earlier term.
+  // Call this when the leader of `term` has a commit index that does not exceed committed(). The entries up
+  // to `commit` then count as committed in `term` at the latest. This matters because delayed
+  // acknowledgements can let a deposed leader commit entries after its successor has, and the deposed
+  // leader's followers may then apply those entries in the earlier term.
   void on_commit_repeated(raft::Index commit, raft::Term term);
   // Records that the member has switched to a snapshot, which advances its applied index to `position`. The
   // applied index never goes back, so a lower `position` or none has no effect.
