@@ -89,16 +89,15 @@ void ConsensusChecker::check_leader_has_entry(const raft::Member& leader, const 
 // one iteration a leader may commit and then change the configuration or step down. So the commit is valid if
 // it fits the role and configuration from either before or after the iteration.
 //
-// If a leader's commit index is not the highest, records that this leader has committed those entries too. A
-// leader that has just stepped down is recorded with its new term, because its commit index may come from the
-// new leader.
+// If a leader's commit index is not the highest, records that this leader has committed those entries too.
 void ConsensusChecker::check_commit(const raft::Member& member, const Observation& observed) {
   const raft::Core& core = *observed.core;
   const raft::Index commit = core.commit_index();
   const bool leads = core.role() == raft::Role::leader;
+  const raft::Term committed_in = leads ? core.term() : observed.term;
   if (commit <= log_checker_.committed()) {
     if (leads || observed.role == raft::Role::leader) {
-      log_checker_.on_commit_repeated(commit, core.term());
+      log_checker_.on_commit_repeated(commit, committed_in);
     }
     return;
   }
@@ -108,7 +107,6 @@ void ConsensusChecker::check_commit(const raft::Member& member, const Observatio
                     commit.value()));
     return;
   }
-  const raft::Term committed_in = leads ? core.term() : observed.term;
   const raft::Term term = core.term_at(commit).value_or(raft::Term());
   if (term != committed_in) {
     history_.report_violation(fmt::format(

@@ -145,8 +145,10 @@ std::vector<raft::Configuration> LogChecker::configurations_since(raft::Index in
 }
 
 void LogChecker::on_commit_repeated(raft::Index commit, raft::Term term) {
-  for (std::size_t index = commit.value(); index > 0 && committed_[index - 1].committed_in > term; --index) {
-    committed_[index - 1].committed_in = term;
+  for (std::size_t index = commit.value(); index > 0 && committed_[index - 1].required_term > term; --index) {
+    if (committed_[index - 1].term <= term) {
+      committed_[index - 1].required_term = term;
+    }
   }
 }
 
@@ -296,11 +298,11 @@ void LogChecker::on_apply(const raft::Member& member, const raft::Entry& entry) 
   if (committed_term_at(entry.index) != entry.term) {
     history_.report_violation(fmt::format("node {} applied entry {} of term {}, which is not committed",
                                           member.id.value(), entry.index.value(), entry.term.value()));
-  } else if (const raft::Term committed_in = committed_[entry.index.value() - 1].committed_in;
-             disk.hard_state.term < committed_in) {
-    history_.report_violation(fmt::format(
-        "node {} applied entry {}, which was committed in term {}, but has stored only term {}",
-        member.id.value(), entry.index.value(), committed_in.value(), disk.hard_state.term.value()));
+  } else if (const raft::Term required = committed_[entry.index.value() - 1].required_term;
+             disk.hard_state.term < required) {
+    history_.report_violation(
+        fmt::format("node {} applied entry {}, which was committed in term {}, but has stored only term {}",
+                    member.id.value(), entry.index.value(), required.value(), disk.hard_state.term.value()));
   }
   newest_applied_term_ = std::max(newest_applied_term_, entry.term);
 }

@@ -57,11 +57,12 @@ class LogChecker {
   // raft::FlowConfig.
   void on_send(const raft::Message& message);
   // Records that the entry at committed() + 1 has `term`, and was committed by the leader of `committed_in`.
-  void on_commit(raft::Term term, raft::Term committed_in) { committed_.push_back({term, committed_in}); }
-  // Call this when the leader of `term` has a commit index that does not exceed committed(). The entries up
-  // to `commit` then count as committed in `term` at the latest. This matters because delayed
-  // acknowledgements can let a deposed leader commit entries after its successor has, and the deposed
-  // leader's followers may then apply those entries in the earlier term.
+  void on_commit(raft::Term term, raft::Term committed_in) {
+    committed_.push_back({term, committed_in, committed_in});
+  }
+  // Call this when the leader of `term` has a commit index that does not exceed committed(). Delayed
+  // acknowledgements can let a deposed leader commit entries after its successor has. From now on, a node may
+  // therefore apply the entries up to `commit` once it has stored `term`, except for entries of later terms.
   void on_commit_repeated(raft::Index commit, raft::Term term);
   // Records that the member has switched to a snapshot, which advances its applied index to `position`. The
   // applied index never goes back, so a lower `position` or none has no effect.
@@ -116,7 +117,9 @@ class LogChecker {
   };
   struct Committed {
     raft::Term term;
-    raft::Term committed_in;  // The lowest term of a leader that committed the entry.
+    raft::Term committed_in;  // The term of the leader that first committed the entry.
+    // The term that a node must have stored before it applies the entry (see on_commit_repeated()).
+    raft::Term required_term;
   };
   // What the checker remembers about the entry with a given (index, term): a hash of its data, and the term
   // of the entry before it.

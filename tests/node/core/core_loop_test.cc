@@ -315,6 +315,14 @@ TEST_F(CoreLoopTest, DoesNotCampaignEarlyWhileBytesArriveFromLeader) {
 // committed entries, if no client is waiting for those entries.
 TEST_F(CoreLoopTest, FollowerDefersApplyingUnlessItHasWatchers) {
   bootstrap_cluster();
+  // Store the leader's term first, because the node applies nothing that it learns of in an unstored term.
+  std::deque<CoreEvent> first_contact;
+  first_contact.push_back(message_from_leader(2, 5));
+  run_iteration(std::move(first_contact));
+  std::deque<CoreEvent> term_stored;
+  term_stored.emplace_back(BatchPersisted{ports_.last_batch});
+  run_iteration(std::move(term_stored));
+
   std::uint64_t last = 1;
   const auto commit_one = [&] {
     ++last;
