@@ -107,7 +107,8 @@ void SnapshotInstaller::try_install_replacement() {
   if (!replacement_ || pending_switch_ || replacement_->index > log_.core().stored_index()) {
     return;
   }
-  // At that index, the log may still hold a deposed leader's entry. Wait until it has been overwritten.
+  // At the replacement's position, the log may still hold an uncommitted entry of a deposed leader. Wait
+  // until the current leader has overwritten that entry.
   if (log_.core().term_at(replacement_->index).value_or(replacement_->term) != replacement_->term) {
     return;
   }

@@ -329,7 +329,8 @@ bool Core::install(const CompactionPoint& point) {
 
 void Core::compacted(const CompactionPoint& point) {
   base::ensure(point.index <= state_->unapplied.applied, "only applied entries may be compacted");
-  // Ignore an outdated point, such as one that was chosen before install(). Its configuration may be old.
+  // The log may already be compacted beyond `point`, for example if install() ran after the caller chose
+  // `point`. Continuing would then replace the current configuration with the older one in `point`.
   if (point.index <= state_->log.compaction().index) {
     return;
   }

@@ -89,7 +89,8 @@ void ConsensusChecker::check_leader_has_entry(const raft::Member& leader, const 
 // one iteration a leader may commit and then change the configuration or step down. So the commit is valid if
 // it fits the role and configuration from either before or after the iteration.
 //
-// If a leader's commit index is not the highest, records that this leader has committed those entries too.
+// If the checker has already seen this commit index or a higher one, the checks are skipped. A leader's
+// commit is then only reported to LogChecker::on_commit_repeated(), which explains why it matters.
 void ConsensusChecker::check_commit(const raft::Member& member, const Observation& observed) {
   const raft::Core& core = *observed.core;
   const raft::Index commit = core.commit_index();

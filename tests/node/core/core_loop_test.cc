@@ -315,7 +315,8 @@ TEST_F(CoreLoopTest, DoesNotCampaignEarlyWhileBytesArriveFromLeader) {
 // committed entries, if no client is waiting for those entries.
 TEST_F(CoreLoopTest, FollowerDefersApplyingUnlessItHasWatchers) {
   bootstrap_cluster();
-  // Store the leader's term first, because the node applies nothing that it learns of in an unstored term.
+  // Store the leader's term first, because the core delivers no newly committed entries until that term is
+  // stored (docs/consensus.md, C9).
   std::deque<CoreEvent> first_contact;
   first_contact.push_back(message_from_leader(2, 5));
   run_iteration(std::move(first_contact));

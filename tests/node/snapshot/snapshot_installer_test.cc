@@ -66,7 +66,7 @@ TEST_F(ReplacedStateFile, IsQuarantinedOnceTheJobQueueHasSpaceIfItHadDiverged) {
 TEST_F(ReplacedStateFile, StaysWhileTheLogHasADifferentEntryAtTheSnapshotsPosition) {
   const raft::BootstrapRecord bootstrap{.configuration = {.voters = raft::testing::members({1, 2, 3})},
                                         .state_seed = std::string(32, 's')};
-  // Node `term` is the leader of that term. It sends entry 2, and this node stores the entry.
+  // Receives entry 2 from the leader of `term`, and stores it. In this test, node N is the leader of term N.
   const auto store_entry_2 = [&](std::uint32_t term) {
     log_.step({.from = raft::testing::member(term),
                .to = raft::testing::member(1),
