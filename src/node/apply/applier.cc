@@ -447,8 +447,8 @@ bool Applier::replay_batch() {
       fail_state(applied.error());
       return false;
     }
-    // This replay repeats entries that had been applied before the state failed. They still count as applied,
-    // so `executed_` never decreases.
+    // The replay may repeat entries that were applied before the state failed or was replaced. They still
+    // count as applied, so `executed_` never decreases.
     executed_ = std::max(executed_, entry.index);
     std::ranges::move(applied->events, std::back_inserter(events_));
   }

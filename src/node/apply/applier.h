@@ -116,7 +116,8 @@ class ApplierPorts {
   virtual void skip_to(base::Position applied) = 0;
   // Passes a read that may run now to the reader threads.
   virtual void submit_read(PendingRead pending) = 0;
-  // Like submit_read(), for reads that should share one read snapshot.
+  // Like submit_read(), but for several reads. Passing them together lets a reader thread serve them from one
+  // read snapshot. That is only an optimisation: the reads may still run in different read snapshots.
   virtual void submit_reads(std::vector<PendingRead> batch) {
     for (PendingRead& pending : batch) {
       submit_read(std::move(pending));
@@ -236,8 +237,8 @@ class Applier {
   // The state was reopened, and cannot be used until the log has been replayed into it.
   bool is_replaying_ = false;
   base::Position received_;  // The last position received through apply() or switch_state().
-  // The highest position that was applied in this process run. It does not decrease when a failure rolls the
-  // state back.
+  // The highest position that the state is known to have reached, whether by applying entries, in an earlier
+  // process run or through a snapshot. It does not decrease when a failure rolls the state back.
   base::Position executed_;
   base::Position published_;               // Events up to this position have been published.
   std::vector<chat::SharedEvent> events_;  // Not published yet.

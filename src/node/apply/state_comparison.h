@@ -81,7 +81,7 @@ class StateComparison {
   Comparison& find_or_add(base::Position position, SteadyTime now);
   void exchange_hashes(Comparison& comparison, SteadyTime now);
   void evaluate(base::Position position, Comparison& comparison, SteadyTime now);
-  // Returns the members that are not known to support the CompareStates command.
+  // Returns the members that are neither known nor assumed to support the CompareStates command.
   [[nodiscard]] std::vector<base::NodeId> outdated_members(SteadyTime now) const;
   // Returns the operation's outcome, or nullopt if the operation is still in progress.
   [[nodiscard]] std::optional<AdminOutcome> advance(VerifyOperation& verification, SteadyTime now) const;

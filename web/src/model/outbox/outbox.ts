@@ -289,7 +289,8 @@ export class Outbox {
     }
   }
 
-  // Sends one entry, and retries until it is committed or has failed. Returns false if sending must stop for now.
+  // Sends one entry, with retries. Returns true if the caller can go on to the next entry, because this entry is
+  // committed, has failed, is gone or is waiting for its files again. Returns false if sending must stop for now.
   async #send(entry: OutboxEntry): Promise<boolean> {
     const progress = new WriteProgress();
     const tried = new Set<string>();
@@ -353,9 +354,10 @@ export class Outbox {
     }
   }
 
-  // Whether the node refused the request id as too far in the future, and the id will become valid soon. An
-  // earlier attempt with that id may still be in flight: either another tab's attempt, or an attempt that got
-  // no response. The cluster could accept that attempt once the id is valid.
+  // Whether the node refused the request id as too far in the future, and the id will become valid within
+  // kInFlightWindow_ms. That is soon enough for the cluster to accept an earlier attempt that is still in flight:
+  // another tab's attempt, or an attempt that got no response. If such an attempt may exist, the entry must keep its
+  // id, because a retry with a new id could duplicate the message.
   #isAcceptedSoon(entry: OutboxEntry, error: AttemptError): boolean {
     return (
       error.info?.reason === 'REQUEST_ID_AHEAD' && this.#timeUntilAccepted_ms(entry) < kInFlightWindow_ms
@@ -374,9 +376,9 @@ export class Outbox {
     ownIds.add(requestId);
     const { after } = await this.#context.store.update(entry.sequence, (stored) => {
       if (stored.requestId !== entry.requestId) return stored;
-      // Keep the old id if it will become valid soon, because an earlier attempt with it could then still
-      // succeed. #send has checked this already, but this tab may have been frozen since that check, so check
-      // again with the current time.
+      // Unless the stored state is 'sending', another attempt with the old id may be in flight, for example from
+      // another tab. Keep the id if it will become valid in time for that attempt to succeed. The time is checked
+      // again here, because this tab may have been frozen since #send checked it.
       if (stored.state !== 'sending' && this.#isAcceptedSoon(entry, error)) return stored;
       const renewed = applyStep('renew', stored);
       return renewed && { ...renewed, requestId };
