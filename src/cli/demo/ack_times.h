@@ -14,7 +14,8 @@ namespace parley::demo {
 
 using Time = std::chrono::steady_clock::time_point;
 
-// The time that one column of the strip chart covers.
+// The time that one column of the demo's strip chart covers. The strip chart is a scrolling bar chart in
+// which each column shows how many writes were acknowledged.
 inline constexpr std::chrono::milliseconds kColumnDuration{100};
 
 // Returns the number of the column that contains `time`. The number does not change as the chart scrolls.

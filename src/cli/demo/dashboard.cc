@@ -16,8 +16,8 @@ namespace {
 constexpr std::size_t kMargin = 2;
 constexpr std::size_t kMaxChartColumns = 100;
 constexpr std::size_t kMaxChartRows = 6;
-// The parts whose height varies need this many rows: two for the bars and two for the timeline. Blank lines
-// are added only if there are more rows to spare.
+// The chart's bars and the list of events (`Dashboard::timeline`) grow with the screen's height. Blank lines
+// between the screen's blocks are added only if these two parts still get this many rows together.
 constexpr std::size_t kMinFlexibleRows = 4;
 
 Style style_of(ProcessState state) {
@@ -83,7 +83,7 @@ void add_table(const Dashboard& dashboard, std::vector<StyledLine>& lines) {
   }
 }
 
-// Returns the line below the bars. It is dotted and red in the columns without any acknowledgement.
+// Returns the line below the chart's bars. It is dotted and red in the columns without any acknowledgement.
 StyledLine chart_baseline(const std::vector<std::uint32_t>& columns) {
   StyledLine line = {{std::string(kMargin, ' ')}};
   for (const std::uint32_t count : columns) {
@@ -197,8 +197,11 @@ std::vector<StyledLine> lay_out(const Dashboard& dashboard, const ScreenSize& si
   lines.push_back({{justify(std::min(size.columns, width + 2 * kMargin), "  " + dashboard.title,
                             format_minutes_seconds(dashboard.elapsed) + "  "),
                     Style::bold}});
-  // The title, the table with its header, the banner, four lines around the chart, the counts and the keys
-  // have a fixed height. The bars and the timeline share the remaining rows.
+  // `fixed` counts the rows that do not depend on the screen's height. The terms of the sum are: the title,
+  // the table's header and the banner (3); one row per node; the chart's heading, first row of marks,
+  // baseline and time axis (4); the counts of writes (2); and the keys. Most of the remaining rows go to the
+  // chart's bars, which show the acknowledged writes, and to the list of events below the counts
+  // (`dashboard.timeline`).
   const std::size_t fixed = 3 + dashboard.rows.size() + 4 + 2 + keys.size();
   std::size_t flexible_rows = size.rows > fixed ? size.rows - fixed : 0;
   // If rows are scarce, drop the blank lines between the blocks first, starting from the bottom. When a new

@@ -1,5 +1,10 @@
 // Dashboard is a plain value with everything that one frame of the demo's screen shows. The functions here
 // lay it out as styled lines, and do not access the terminal.
+//
+// From top to bottom, the screen shows a title, a table of the nodes, a status line (the *banner*), a
+// scrolling bar chart of acknowledged writes, the counts of writes, a list of events such as faults (the
+// *timeline*), and the keys that the user can press. A *mark* is a short label above the chart's bars that
+// shows when an event happened.
 #pragma once
 
 #include <chrono>
@@ -64,7 +69,7 @@ struct ScreenSize {
   std::size_t rows = 24;
 };
 
-// Returns how many columns of the strip chart fit on the screen.
+// Returns how many columns of the chart fit on the screen.
 [[nodiscard]] std::size_t chart_width(const ScreenSize& size);
 
 // Returns the lines of the screen, at most `size.rows` of them. The lines contain no line breaks.

@@ -21,7 +21,8 @@ struct DemoOptions {
   std::filesystem::path data;     // If empty, a temporary folder is used.
   bool is_auto = false;
   std::string script;  // The keys that --auto presses.
-  double pause_s = 4;  // The pause between two actions of the script.
+  // How long the cluster must be stable before the script takes its next action. See auto_script.h.
+  double pause_s = 4;
   double rate_per_s = 100;
   bool namespaces = false;
   bool json = false;  // Print only the final counts, as one JSON object. Implies `is_auto`.

@@ -30,12 +30,12 @@ constexpr int kFirstClientPort = 7700;
 constexpr int kFirstPeerPort = 7701;
 constexpr int kFirstHttpPort = 8080;
 
-// Returns the offset from the default ports, a multiple of 100, at which the client and peer ports of a
-// full-sized cluster are all free. `./dev run` does the same. It is not enough to pick single free ports,
-// because such a port may belong to a stopped node of another cluster, whose running nodes still connect to
-// it.
+// Returns the offset from the default ports, a multiple of 100, at which the client and peer ports of nine
+// nodes are all free. `./dev run` also looks for such a block of ports. It is not enough to pick single free
+// ports, because such a port may belong to a stopped node of another cluster, whose running nodes still
+// connect to it.
 int find_port_offset() {
-  constexpr int kNodesPerBlock = 9;  // The largest possible cluster.
+  constexpr int kNodesPerBlock = 9;  // The size limit of any Parley cluster. The demo's own limit is lower.
   for (int offset = 0; offset < 50'000; offset += 100) {
     int node = 0;
     while (node < kNodesPerBlock && is_port_free(kFirstClientPort + offset + kPortStep * node) &&

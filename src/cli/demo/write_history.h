@@ -28,7 +28,7 @@ struct WriteCounts {
   std::size_t delivered = 0;
 };
 
-// One entry in a node's listing of its stored messages. It describes a message that this demo run sent.
+// A message that a node stores and whose text ends in a write's number (see tag_with_number()).
 struct StoredMessage {
   Speaker sender = Speaker::ann;
   std::size_t number = 0;
@@ -38,7 +38,8 @@ struct StoredMessage {
 // The result of the final check. Each counter is a number of writes.
 struct Verdict {
   WriteCounts counts;
-  std::size_t lost = 0;         // Acknowledged, but missing at a node or never delivered to the recipient.
+  // Acknowledged, but missing at a node, stored under a different id, or never delivered to the recipient.
+  std::size_t lost = 0;
   std::size_t duplicated = 0;   // Stored or delivered more than once.
   std::size_t resurrected = 0;  // Refused, but stored nevertheless.
   std::size_t misordered = 0;  // Started after another write was acknowledged, but ordered before that write.
