@@ -28,11 +28,14 @@ struct GatewayLimits {
   // handshake, and again for its first byte of HTTP.
   std::chrono::milliseconds header_timeout{10'000};
   std::chrono::milliseconds body_timeout{30'000};  // For the whole body. Over HTTP/2 it includes the headers.
-  std::chrono::milliseconds idle_timeout{75'000};  // Between two HTTP/1.1 requests.
+  // How long an HTTP/1.1 connection may stay idle between two requests. Over HTTP/2, it is the extra time for
+  // a client that is reading a backlog (see `ping_after`), counted from the client's last progress.
+  std::chrono::milliseconds idle_timeout{75'000};
   // How long a full socket or HTTP/2 flow control may block a connection's output without any progress.
   std::chrono::milliseconds write_timeout{30'000};
   // The time that a client has to read a whole response, or the rest of a stream that has ended. Downloads
-  // are exempt.
+  // are exempt. While very many responses are unread, an HTTP/2 client gets less time for a whole response
+  // (see kOverloadedResponseTimeout in http2_stream.cc).
   std::chrono::milliseconds response_timeout{60'000};
   // If the service has not answered a unary call this long after the call's deadline, the gateway fails it.
   std::chrono::milliseconds overdue_call_grace{5'000};

@@ -22,7 +22,7 @@ namespace {
 
 using boost::asio::posix::stream_descriptor;
 
-constexpr std::size_t kMaxBuffers = 16;  // The most buffers that one sendmsg() call takes.
+constexpr std::size_t kMaxBuffers = 16;  // The most pieces that write_plaintext() sends in one call.
 
 }  // namespace
 

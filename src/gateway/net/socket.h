@@ -39,8 +39,10 @@ class Socket {
   [[nodiscard]] base::IoResult write(std::span<const std::string_view> pieces);
 
   // How many of the bytes that write() has accepted have reached the other end, and how many are still on
-  // their way. TLS overhead is counted as queued, so the figures are approximate. A rise in
-  // `acknowledged_bytes` still means that the other end received data.
+  // their way. `acknowledged_bytes` is the number of bytes that write() has accepted, minus `queued_bytes`.
+  // Over TLS, write() counts plaintext bytes, but `queued_bytes` counts encrypted bytes, which include the
+  // overhead of TLS. `acknowledged_bytes` is therefore too low while data is queued, and can even be
+  // negative.
   struct Delivery {
     std::int64_t acknowledged_bytes = 0;
     std::int64_t queued_bytes = 0;  // Still in the kernel: unsent, or sent and not acknowledged.

@@ -9,7 +9,9 @@ namespace parley::gateway {
 
 struct TlsPolicy {
   std::shared_ptr<const tls::CertificateManager> certificate_manager;  // Null if TLS is not configured.
-  bool allows_plaintext = false;  // The setting `insecure`. Also used to migrate to TLS.
+  // The setting `insecure`. If it is true, the ports accept plaintext connections even if TLS is configured.
+  // This lets an operator convert a running cluster to TLS one node at a time.
+  bool allows_plaintext = false;
 
   [[nodiscard]] bool requires_tls() const { return certificate_manager && !allows_plaintext; }
 };

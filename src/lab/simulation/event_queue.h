@@ -1,5 +1,6 @@
 // EventQueue is the simulator's clock. It runs actions in the order of their virtual times, and actions with
-// the same time in the order in which they were scheduled. Not thread-safe.
+// the same time in the order in which they were scheduled. Here an action is a callback, such as a timer or
+// the delivery of a message, and not the type Action in schedule.h. Not thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -20,7 +20,7 @@ struct Operation {
   // When the operation began and ended, as sequence numbers that count every beginning and every end in the
   // run. Unlike times, two of them are never equal, so their order is always defined.
   std::size_t began_at = 0;
-  std::size_t ended_at = 0;  // Valid if the operation has succeeded.
+  std::size_t ended_at = 0;  // Stays 0 until the operation has finished, whether it succeeds or fails.
   bool succeeded = false;
   std::vector<std::string> listed;  // The texts that a successful read returned.
   // The index of this operation's Completion in RunRecord::events, if the run was recorded.

@@ -37,10 +37,11 @@ class Links {
   [[nodiscard]] bool is_cut(Node a, Node b) const { return links_[node_index(a)][node_index(b)].is_cut; }
   [[nodiscard]] std::vector<std::pair<Node, Node>> cut_links() const;
 
-  // Records that a step of the schedule begins. A message's pseudo-random delay is computed from a hash that
-  // includes the time since the step began. It is not drawn from a random sequence, where it would depend on
-  // how many messages came before. Removing a step from a schedule therefore leaves the delays in the other
-  // steps as they were, which the minimisation of counterexamples relies on.
+  // Records that a step of the schedule begins. A message's pseudo-random delay is derived from the seed, the
+  // sender, the receiver, the message's type and the time since the step began. It is not drawn from a random
+  // sequence, where it would depend on how many messages came before. So if a step is removed from a
+  // schedule, a message that is still sent at the same time within another step keeps its pseudo-random
+  // delay. The minimisation of counterexamples relies on this.
   void begin_step(Duration now) { step_began_at_ = now; }
 
   // Returns the time at which a message that is sent now arrives. As on a TCP connection, a message never

@@ -204,7 +204,9 @@ class Simulation {
     return {.servers = server_states(), .cut_links = network_.links().cut_links()};
   }
 
-  // The last time at which a step began or a request finished, and the counters at that time.
+  // Describes the run's latest progress, which is the last moment at which a step began or a request
+  // finished. `time`, `finished_requests` and `messages_sent` hold the clock and the totals at that moment.
+  // `actions_since` counts the actions that the EventQueue has run since then.
   struct Progress {
     Duration time{};
     std::size_t finished_requests = 0;

@@ -24,10 +24,12 @@ struct SimulatedRun {
   RunRecord record;
 };
 
-// Runs `schedule` under `protocol`. A run begins by creating the users' accounts, before any fault is
-// injected. If the protocol cannot create an account, this function throws std::runtime_error. If the
-// protocol itself throws an exception, that exception propagates to the caller. Either kind of exception
-// means that the protocol has a bug.
+// Runs `schedule` under `protocol`. If the run makes no progress, the simulator stops it, and this function
+// returns normally with `record.stopped_in_step` set. That can also happen in the prologue.
+//
+// Throws std::runtime_error if a request to create an account finishes with a failure in a run that has not
+// been stopped. The accounts are created before any fault is injected. An exception that the protocol itself
+// throws propagates to the caller. Either kind of exception means that the protocol has a bug.
 [[nodiscard]] SimulatedRun simulate(const Protocol& protocol, const Schedule& schedule, Detail detail);
 
 }  // namespace parley::lab
