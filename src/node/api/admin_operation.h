@@ -13,7 +13,8 @@
 namespace parley::node {
 
 // Adds the node at `peer_address`, which must have this id and no data. The node starts as a learner and is
-// promoted automatically once it has caught up.
+// promoted automatically once it has caught up. However, the second node of a cluster stays a learner until a
+// third joins.
 struct AddNode {
   base::NodeId id;
   std::string peer_address;  // HOST:PORT
@@ -28,8 +29,12 @@ struct RemoveNode {
   bool operator==(const RemoveNode&) const = default;
 };
 
-// Declares that this member's log is lost permanently. The next node that connects with the same id and no
-// data takes the member's place.
+// Demotes an unresponsive voter to a learner, so that it no longer counts towards a majority while its
+// machine is being replaced. Changes nothing if the member is a learner already. The leader can promote the
+// member again if it returns with its data.
+//
+// A node with the same id and no data can take the member's place with or without this operation, once the
+// member has been unresponsive for 5 seconds (see raft::MembershipPolicy::admit()).
 struct ReplaceNode {
   base::NodeId id;
   bool operator==(const ReplaceNode&) const = default;
@@ -47,7 +52,8 @@ struct VerifyStates {
 
 using AdminOperation = std::variant<AddNode, RemoveNode, ReplaceNode, TransferLeadership, VerifyStates>;
 
-// The membership change is committed, and applies from `position` on.
+// The membership change is committed, and applies from `position` on. If the members were already as
+// requested, `position` is the last committed position.
 struct MembersChanged {
   base::Position position;
   bool operator==(const MembersChanged&) const = default;
@@ -82,13 +88,13 @@ struct StatesCompared {
 enum class AdminRefusal : std::uint8_t {
   not_leader = 1,         // This node is not the leader or is about to hand over. Ask the leader.
   already_member,         // A member already has this id (add).
-  address_taken,          // A member already has this address (add).
+  address_taken,          // A member already has this address (add). No operation reports this reason.
   too_many_members,       // The cluster has its maximum size (add).
   not_reached,            // The node does not respond (add, transfer).
   wrong_node,             // The node at the address has another id, or has data of its own (add).
   not_member,             // No member has this id (remove, replace, transfer).
   still_alive,            // The node is reachable and still has its log (replace).
-  only_voter,             // No voter would be left (remove, replace).
+  only_voter,             // No voter would be left (remove).
   loses_majority,         // Too few of the remaining voters are reachable (remove, replace).
   loses_fault_tolerance,  // One more failure would stop the cluster. `force` overrides this (remove).
   not_a_voter,            // The target is a learner (transfer).

@@ -65,9 +65,10 @@ class ClusterAccess {
   // with a read barrier.
   [[nodiscard]] virtual base::Result<base::NodeId> highest_node_id() = 0;
 
-  // Sends a request of at most 64 KiB to the handler that the member `to` has set for `topic`, and waits for
-  // the response. `to` may be this node. The request uses the peer connections, and never enters the log.
-  // Fails with UNIMPLEMENTED if that node has no such handler or runs an older release.
+  // Sends a request to the handler that the member `to` has set for `topic`, and waits for the response. `to`
+  // may be this node. The request uses the peer connections, and never enters the log. The call fails if the
+  // request or the response exceeds 64 KiB. It fails with UNIMPLEMENTED if that member has no such handler,
+  // or if its release does not support state format 6, which direct requests require.
   [[nodiscard]] virtual base::Result<std::string> ask(base::NodeId to, std::string_view topic,
                                                       std::string request,
                                                       std::chrono::milliseconds timeout) = 0;
