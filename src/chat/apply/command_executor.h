@@ -217,7 +217,7 @@ class CommandExecutor {
   // is in a room and the account can see its first message or a reply.
   [[nodiscard]] std::optional<RoomMembership> membership_for_thread(MessageId thread, AccountId account);
 
-  // Marking activity as read or unread (chat/apply/apply_activity.cc).
+  // Marking activity items as read, and messages as unread (chat/apply/apply_activity.cc).
   [[nodiscard]] CommandResult apply(const MarkActivityRead& command);
   [[nodiscard]] CommandResult apply(const MarkUnread& command);
   [[nodiscard]] ChangeResult mark_direct_message_unread(AccountId account, const MessageLocation& location);

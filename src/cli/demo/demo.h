@@ -21,7 +21,8 @@ struct DemoOptions {
   std::filesystem::path data;     // If empty, a temporary folder is used.
   bool is_auto = false;
   std::string script;  // The keys that --auto presses.
-  // How long the cluster must be stable before the script takes its next action. See auto_script.h.
+  // The script takes its next action once the cluster has been stable for this long. If the cluster does not
+  // become stable, the script continues after a timeout (see auto_script.h).
   double pause_s = 4;
   double rate_per_s = 100;
   bool namespaces = false;

@@ -28,8 +28,8 @@ struct GatewayLimits {
   // handshake, and again for its first byte of HTTP.
   std::chrono::milliseconds header_timeout{10'000};
   std::chrono::milliseconds body_timeout{30'000};  // For the whole body. Over HTTP/2 it includes the headers.
-  // How long an HTTP/1.1 connection may stay idle between two requests. Over HTTP/2, it is the extra time for
-  // a client that is reading a backlog (see `ping_after`), counted from the client's last progress.
+  // How long an HTTP/1.1 connection may stay idle between two requests. Over HTTP/2, a client that is reading
+  // a backlog of output may answer a PING up to this long after its last progress (see `ping_after`).
   std::chrono::milliseconds idle_timeout{75'000};
   // How long a full socket or HTTP/2 flow control may block a connection's output without any progress.
   std::chrono::milliseconds write_timeout{30'000};

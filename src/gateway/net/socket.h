@@ -42,7 +42,7 @@ class Socket {
   // their way. `acknowledged_bytes` is the number of bytes that write() has accepted, minus `queued_bytes`.
   // Over TLS, write() counts plaintext bytes, but `queued_bytes` counts encrypted bytes, which include the
   // overhead of TLS. `acknowledged_bytes` is therefore too low while data is queued, and can even be
-  // negative.
+  // negative. SendProgress only checks whether the value has risen.
   struct Delivery {
     std::int64_t acknowledged_bytes = 0;
     std::int64_t queued_bytes = 0;  // Still in the kernel: unsent, or sent and not acknowledged.

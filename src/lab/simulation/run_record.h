@@ -100,8 +100,8 @@ struct RunRecord {
   std::vector<Violation> violations;  // At most one for each promise.
   // The index of the step in which the simulator stopped the run. Set only if the run was stopped for making
   // no progress, as in an election storm. Any later steps, including the epilogue, then have no events and
-  // repeat the outcome of the stopped step. The index is also 0 if the run was stopped before the first step
-  // began. In that case no step has events.
+  // repeat the outcome of the stopped step. If the run was stopped before the first step began, the index is
+  // 0 and no step has events.
   std::optional<std::size_t> stopped_in_step;
 };
 

@@ -33,8 +33,9 @@ struct RemoveNode {
 // machine is being replaced. Changes nothing if the member is a learner already. The leader can promote the
 // member again if it returns with its data.
 //
-// A node with the same id and no data can take the member's place with or without this operation, once the
-// member has been unresponsive for 5 seconds (see raft::MembershipPolicy::admit()).
+// A node with the same id and no data can take the member's place with or without this operation. The member
+// must have been unresponsive for at least 5 seconds, and the other voters must form a majority (see
+// raft::MembershipPolicy::admit()).
 struct ReplaceNode {
   base::NodeId id;
   bool operator==(const ReplaceNode&) const = default;
@@ -88,7 +89,7 @@ struct StatesCompared {
 enum class AdminRefusal : std::uint8_t {
   not_leader = 1,         // This node is not the leader or is about to hand over. Ask the leader.
   already_member,         // A member already has this id (add).
-  address_taken,          // A member already has this address (add). No operation reports this reason.
+  address_taken,          // Unused, because no operation checks for a duplicate address.
   too_many_members,       // The cluster has its maximum size (add).
   not_reached,            // The node does not respond (add, transfer).
   wrong_node,             // The node at the address has another id, or has data of its own (add).

@@ -237,8 +237,9 @@ class Applier {
   // The state was reopened, and cannot be used until the log has been replayed into it.
   bool is_replaying_ = false;
   base::Position received_;  // The last position received through apply() or switch_state().
-  // The highest position that the state is known to have reached, whether by applying entries, in an earlier
-  // process run or through a snapshot. It does not decrease when a failure rolls the state back.
+  // The highest position that the state is known to have reached. This includes entries that an earlier
+  // process run applied or that a snapshot contained. It does not decrease when a failure rolls the state
+  // back.
   base::Position executed_;
   base::Position published_;               // Events up to this position have been published.
   std::vector<chat::SharedEvent> events_;  // Not published yet.

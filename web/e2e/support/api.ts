@@ -133,7 +133,7 @@ export class Api {
     return (await this.client(MessageService).sendMessage({ roomId, body, threadId, alsoToRoom })).position;
   }
 
-  // The replies in a thread, oldest first.
+  // Returns the first page of a thread's replies (at most kPageSize), oldest first.
   async replies(threadId: bigint): Promise<Message[]> {
     return (await this.client(MessageService).listMessages({ threadId, pageSize: kPageSize })).messages;
   }

@@ -289,8 +289,8 @@ export class Outbox {
     }
   }
 
-  // Sends one entry, with retries. Returns true if the caller can go on to the next entry, because this entry is
-  // committed, has failed, is gone or is waiting for its files again. Returns false if sending must stop for now.
+  // Sends one entry, with retries. Returns false if sending must stop for now, and true if the caller should pick an
+  // entry again. Usually this entry is then committed, has failed, is gone or is waiting for its files.
   async #send(entry: OutboxEntry): Promise<boolean> {
     const progress = new WriteProgress();
     const tried = new Set<string>();
