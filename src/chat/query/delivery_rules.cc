@@ -25,7 +25,7 @@ Directness directness_for(AccountId account, const StoredMentions& mentions, Acc
 }
 
 // Whether the message mentions or quotes the member in a way that may notify the member. Muting a room
-// silences @all, but not a mention by name or a quote.
+// silences @all, but not a mention by name, @here or a quote.
 bool is_addressed_audibly(const MessageFacts& message, const RoomMembership& membership) {
   return directness_for(membership.account, message.mentions, message.quoted) >=
          (membership.is_muted ? Directness::quoted : Directness::everybody);

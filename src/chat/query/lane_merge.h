@@ -54,8 +54,8 @@ class LaneMerge {
     bool operator()(const Head& a, const Head& b) const { return newest_first ? a.id < b.id : a.id > b.id; }
   };
 
-  // If the lane `head.lane` has another message after `head.id`, pushes that message onto the heap. "After"
-  // means older if `newest_first_` is set.
+  // Finds the next message after `head.id` in the lane `head.lane`, and pushes that message onto the heap if
+  // its id is greater than `head.only_above`. "After" means older if `newest_first_` is set.
   void push_successor(Head head) {
     const auto id = newest_first_ ? messages_.last_below(head.conversation, head.lane, head.id)
                                   : messages_.first_above(head.conversation, head.lane, head.id);

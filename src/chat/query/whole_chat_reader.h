@@ -1,7 +1,8 @@
 // WholeChatReader returns all accounts, conversations and messages of a state, for the export of the whole
 // chat. It supports every state format. Unlike Reader, it checks no access rights. It leaves out credentials,
-// direct messages that neither their sender nor their recipient can see, and the content of retracted
-// messages and deleted files. It does return a file that is waiting to be deleted by a task.
+// deleted rooms, messages that are waiting to be erased with their room or author, direct messages that
+// neither their sender nor their recipient can see, and the content of retracted messages and deleted files.
+// It does return a file that is waiting to be deleted by a task.
 //
 // The reader holds one read snapshot for its whole lifetime, which would keep a running node from emptying
 // SQLite's WAL. So give the reader a copy of the state. Only one thread may use a reader at a time.
