@@ -22,8 +22,8 @@ std::string firewall_advice(const Plan& plan) {
 
 bool refresh_node_state(const Machine& machine, const std::stop_token& stop, NodeState& state) {
   state = LocalNode(machine.paths.data, stop).status().value_or(state);
-  // A node restarts by itself in some situations, so report it as stopped only if its process stays absent
-  // for 5 seconds.
+  // A node restarts by itself in some situations, so report it as stopped only if its admin socket stays
+  // closed for 5 seconds.
   return poll_until([&machine] { return is_node_running(machine.paths.data); }, std::chrono::seconds(5),
                     stop);
 }

@@ -24,8 +24,8 @@
 namespace parley::cli::setup {
 namespace {
 
-// How long to wait for a node to start. The limit is generous, because a node checks its state, which
-// can be large, before it opens its admin socket.
+// How long to wait for a node to start. The limit is generous, because a node recovers its log and SQLite's
+// WAL before it opens its admin socket, which can take long on a slow disk.
 constexpr std::chrono::seconds kNodeStartLimit{600};
 constexpr std::chrono::seconds kNodeStopLimit{90};
 constexpr std::size_t kShownLogLines = 5;
