@@ -17,7 +17,8 @@ namespace parley::node {
 
 class CopiedState final : public backup::Source {
  public:
-  // The copy need not exist yet. The destructor calls `release`, which should delete it.
+  // The copy need not exist until open() is called. The destructor calls `release`, which should delete the
+  // copy's file.
   CopiedState(BlobAccess& blobs, chat::StateOptions copy, std::function<void()> release)
       : blobs_(blobs), copy_(std::move(copy)), release_(std::move(release)) {}
   ~CopiedState() override;

@@ -70,7 +70,9 @@ std::expected<void, std::string> become_new_cluster(wal::FileSystem& files, Data
   if (auto synced = unclaimed ? files.sync_folder(path) : unclaimed; !synced) {
     return std::unexpected(synced.error().describe());
   }
-  // This record switches the folder to the new cluster atomically.
+  // This batch holds two records: the new term, and the compaction point that names the new cluster and its
+  // state file. The log discards an incomplete batch after a crash, so the folder switches to the new cluster
+  // atomically.
   const raft::StorageBatch batch{
       .number = 1, .hard_state = raft::HardState{.term = point.term}, .installed = point};
   if (auto stored = folder.log.append(batch); !stored) {

@@ -112,7 +112,8 @@ export interface Admin {
   setStatus(person: Person, status: AccountStatus): Promise<Outcome>;
   loginSettings(): Promise<Outcome<LoginSettings>>;
   setLoginPolicy(policy: LoginPolicy): Promise<Outcome>;
-  // Without `provider`, turns single sign-on off. Without `clientSecret`, keeps the stored secret.
+  // Without `provider`, turns single sign-on off. Without `clientSecret`, keeps the stored secret. A stored
+  // secret cannot be kept if the issuer or the client id changes, so the call then fails.
   setSsoProvider(provider?: SsoProvider, clientSecret?: string): Promise<Outcome>;
   setSsoIdentity(person: Person, subject: string): Promise<Outcome>; // An empty subject unlinks the account.
   resetSecondFactors(person: Person): Promise<Outcome>;

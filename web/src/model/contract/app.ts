@@ -82,8 +82,9 @@ export interface App {
   readonly conversationsLoaded: ReadonlySignal<boolean>;
   readonly hasMoreConversations: ReadonlySignal<boolean>;
   loadMoreConversations(): Promise<void>;
-  // The total unread count: the sum of ConversationRow.forMe over all conversations, except those whose notification
-  // level is 'nothing'.
+  // The sum of ConversationRow.forMe over all rooms, plus the number of unread messages in all direct
+  // conversations, including those that have no row in `conversations` yet. Rooms and direct conversations
+  // whose notification level is 'nothing' do not count.
   readonly totalUnread: ReadonlySignal<number>;
   readonly queuedCount: ReadonlySignal<number>;
   // Whether a submitted message exists only in memory, and would be lost if the tab closed.

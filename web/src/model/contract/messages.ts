@@ -61,7 +61,8 @@ export interface ShownMessage {
   readonly sender?: string; // Absent until the message is committed.
   readonly replyTo?: QuotedMessage | undefined;
   readonly files?: readonly ShownFile[];
-  readonly hasOnlyFiles?: boolean; // If true, `body` lists the file names.
+  // True if the message has files but no caption. `body` then lists the file names, or is empty.
+  readonly hasOnlyFiles?: boolean;
   readonly edited?: boolean;
   readonly retracted?: boolean;
   readonly pinned?: boolean;
@@ -133,7 +134,7 @@ export type StartPosition =
 // loaded, but lie before or after the range that the timeline shows.
 export interface UnseenMessages {
   readonly above: number;
-  readonly shown: ReadonlySet<string>; // The keys of the unseen messages inside the message window.
+  readonly shown: ReadonlySet<string>; // The keys of the unseen messages that the timeline shows.
   readonly below: number;
 }
 
@@ -181,7 +182,8 @@ export interface Timeline {
   // Like `jumpTo`, but goes to the first message at or after `time`. If there is no such message, it goes to
   // the last message. Returns the id of the chosen message.
   jumpToDate(time: Date): Promise<Outcome<bigint>>;
-  // The room's unread mentions and replies, oldest first. A thread's timeline lists only those in the thread.
+  // The room's messages that mention or quote the user and have an unread activity item, oldest first. A
+  // thread's timeline lists only those in the thread.
   readonly unreadMentions: ReadonlySignal<readonly UnreadMention[]>;
   // While reading is paused, `markSeen` marks nothing as read, except as `JumpOptions.isActivity` describes.
   // A jump pauses reading until `resumeReading`. `markUnread` pauses it until the timeline closes or
@@ -202,7 +204,9 @@ export interface Timeline {
   // messages that have `unread` or `unreadActivity` set. They are marked as read in batches, unless the
   // setting "Mark messages as read" is off or reading is paused (see `isReadingPaused`).
   markSeen(ids: readonly bigint[]): void;
-  markAllSeen(): void; // Treats all unseen messages as seen.
+  // Ends any pause in reading, and treats all unseen messages as seen. They are marked as read unless the
+  // setting "Mark messages as read" is off. Their activity items stay unread.
+  markAllSeen(): void;
   readonly draft: Signal<string>; // Saved per conversation or thread. It survives reloads, and tabs share it.
   // `replyTarget` and `editing` are saved per conversation or thread, and survive reloads.
   readonly replyTarget: Signal<QuotedMessage | null>;

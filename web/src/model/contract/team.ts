@@ -41,7 +41,7 @@ export interface Room extends RoomSettings {
   readonly owner: boolean; // Whether the user has an owner's rights, as an owner or as an admin.
   readonly muted: boolean;
   // In App.conversations, the number of the user's unread activity items in the room. Elsewhere, the number of
-  // unread mentions.
+  // unread messages that mention the user or quote one of the user's messages.
   readonly mentions: number;
   readonly pictureId: bigint;
   readonly isDefault?: boolean; // Every new account, except for bots, joins the room.
