@@ -393,6 +393,7 @@ export class AccountModel implements FeedHandler {
           if (asOf >= notBefore && this.feed.hasAllSince(asOf)) {
             this.#startFeedAt(asOf, unread.clusterId);
             this.readState.forgetConfirmed();
+            this.#rooms.onEventsSkipped();
             this.#activity.restart(asOf);
             this.#preferences.restart(asOf);
             this.#linked.clear();

@@ -72,7 +72,10 @@ export class ClusterStatusPoller {
       tried.add(node);
       failures += 1;
       const view = this.#shown.peek();
-      if (view && failures >= 2) this.#shown.value = { ...view, reachable: false };
+      // A minority of the nodes may be down in a working cluster, so report an outage only after a majority has
+      // failed. Waiting for every node would take too long if each call times out.
+      const isOutage = failures >= 2 && failures > nodes.count / 2;
+      if (view && isOutage) this.#shown.value = { ...view, reachable: false };
       const rounds = Math.floor(failures / nodes.count);
       if (rounds > 0) await pause(Math.min(100 * 2 ** rounds, kMaxPause_ms), this.#lifetime.signal);
     }

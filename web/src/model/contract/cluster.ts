@@ -39,5 +39,7 @@ export interface ClusterView {
   readonly reporterOrigin: string; // The web origin of the reporting node.
   readonly reporterId: number;
   readonly version: string;
-  readonly reachable: boolean; // If false, no node responds and the other fields are the last known values.
+  // False after the polls of a majority of the nodes have failed in a row. The other fields are then the last
+  // known values.
+  readonly reachable: boolean;
 }

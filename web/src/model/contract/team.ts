@@ -59,7 +59,7 @@ export type MemberChange = 'add' | 'remove' | 'make_owner' | 'make_member';
 export interface Rooms {
   // Whether the user's rooms have loaded. They are listed in App.conversations.
   readonly isLoaded: ReadonlySignal<boolean>;
-  // Increases whenever one of those rooms or its member list changes.
+  // Increases whenever one of those rooms or its member list may have changed.
   readonly changes: ReadonlySignal<number>;
   wasDeleted(id: bigint | undefined): boolean; // Whether this tab has received the event of the room's deletion.
   // Reloads the user's rooms. Events normally keep them up to date. There is one exception before state

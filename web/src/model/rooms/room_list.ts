@@ -144,6 +144,11 @@ export class RoomList {
     return needsReload;
   }
 
+  // Call this after the event feed may have skipped events. Any room's members may have changed meanwhile.
+  onEventsSkipped(): void {
+    this.changes.value += 1;
+  }
+
   #withLocalReadPosition(current: RoomMembership): api.Seat {
     const readUpTo = this.#context.localReadPositions().get(current.room.id) ?? 0n;
     return (
