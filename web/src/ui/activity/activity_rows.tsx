@@ -58,7 +58,7 @@ export function ItemRow({ item }: { readonly item: ActivityItem }) {
   );
 }
 
-// The entry for a direct conversation's thread. A click opens it at the first unread reply.
+// The entry for a direct conversation's thread that has unread replies. A click opens the thread.
 export function DirectThreadRow({ thread }: { readonly thread: DirectThread }) {
   const view = useView();
   const { peer, threadId, message, unreadReplies } = thread;
@@ -73,7 +73,7 @@ export function DirectThreadRow({ thread }: { readonly thread: DirectThread }) {
   );
 }
 
-// The entry for a conversation with unread messages. A click opens it at the first unread message.
+// The entry for a conversation with unread messages. A click opens the conversation.
 export function UnreadConversationRow({ row }: { readonly row: ConversationRow }) {
   const view = useView();
   const named = { name: row.peer, id: row.peerId, room: row.room };

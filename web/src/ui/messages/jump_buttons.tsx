@@ -53,8 +53,8 @@ function NextMention({ timeline, viewport, count }: JumpProps & { readonly count
 // thread that has unread replies.
 function NextDirectThread({ timeline, viewport }: JumpProps) {
   const view = useView();
-  // Leave out the newest message's thread while that message is on screen. The message shows its own unread replies,
-  // and the button would cover them.
+  // Leave out the newest message's thread while the list is at or near its end. That message shows the number
+  // of its unread replies, and the button would cover the number.
   const inSight = viewport.scrollState.value.isAway ? undefined : timeline.messages.value.at(-1)?.id;
   const threads = useTeam().activity.directThreads.value.filter(
     ({ peer, threadId }) =>

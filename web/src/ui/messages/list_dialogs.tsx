@@ -31,7 +31,8 @@ export function ListDialogs({ timeline, actions, rules }: ListDialogsProps) {
   useLayoutEffect(() => {
     if (mustClose) openDialog.value = null;
   }, [mustClose, openDialog]);
-  // The viewer keeps the messages that were shown when it opened, because new messages can move the shown range.
+  // The picture viewer keeps the messages that were shown when it opened, because new messages can move the
+  // timeline's shown range.
   const viewedMessages = useMemo(
     () => timeline.messages.peek().filter(({ files }) => files),
     [timeline, viewed.value],

@@ -12,8 +12,8 @@ const kLoadAhead = 1.5;
 // loads little more than the messages on screen.
 const kLoadAheadAtRest = 0.1;
 const kLowRow_px = 38;
-// If all of a conversation's messages are loaded, they are all rendered after this time, even without
-// scrolling, so that the browser's "Find in page" can search them.
+// If the timeline starts at the conversation's first message, the list starts to render all of the timeline's
+// messages after this time, even without scrolling, so that the browser's "Find in page" can search them.
 const kGrowAtRest_ms = 1_000;
 // After the user has scrolled, the next page is requested when the viewport is near an end of the list and
 // fewer than this many loaded messages remain to be rendered at that end.

@@ -213,8 +213,8 @@ function useViewport(timeline: Timeline) {
     [timeline],
   );
   const messages = timeline.messages.value;
-  // Delay the first rendering of the rows until the Markdown parser has loaded. Rows that were rendered
-  // earlier would change their heights when the parser arrives.
+  // If a message needs the Markdown parser, delay the first rendering of the rows until the parser has
+  // loaded. Rows that were rendered earlier would change their heights when the parser arrives.
   const isReady = useMarkdownReady(messages) || viewport.range.rendered.length > 0;
   const renders = viewport.renders.value;
   const rendered = viewport.beforeRender(isReady ? messages : kNoMessages, timeline.start.value);

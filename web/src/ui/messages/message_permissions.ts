@@ -1,5 +1,5 @@
 // Decides which actions to offer for a message. The cluster enforces the rules. This file only hides the
-// actions that the cluster would refuse.
+// actions that would fail or be pointless.
 import type { ShownMessage } from '../../model/contract/messages';
 import { kEditWindow_ms, type Room } from '../../model/contract/team';
 
@@ -8,7 +8,7 @@ export interface ConversationRules {
   readonly isClosed: boolean; // The room is archived or only previewed, or the other account was deleted.
   readonly isModerator: boolean;
   // Whether threads, saving and marking as unread are available. They are not while the user only previews a
-  // room, or during an unfinished upgrade of the cluster.
+  // room, or while an unfinished upgrade keeps the cluster at a state format that lacks these features.
   readonly hasActivity: boolean;
   readonly threadId?: bigint; // Present if the list shows a thread.
   readonly isPreview?: boolean;
