@@ -147,7 +147,8 @@ export class Notifier {
     return this.#context.feed.mayReplay && Date.now() - Number(at) > kReplayAge_ms;
   }
 
-  // The conversations that still have something unread for which the user wants notifications.
+  // Returns the ids of the direct conversations that have unread messages, and of the rooms that have an
+  // unread message for which the user wants notifications.
   #unreadIds(): bigint[] {
     const rooms = this.#context.rows.value.flatMap(({ room, level, unread, forMe }) =>
       room && (forMe > 0 || (level === 'all' && unread > 0)) ? room.id : [],

@@ -50,7 +50,8 @@ function describeIntegrationEntry(
   }
 }
 
-// Describes the actions on single sign-on and second factors. Returns undefined for any other action.
+// Describes the actions on the login policy, single sign-on, second factors and device logins. Returns
+// undefined for any other action.
 function describeLoginEntry({ action, actor, subject }: AuditEntry, who: string): string | undefined {
   const owner = subject || actor;
   const account = owner === actor ? 'their account' : `${owner}'s account`;
@@ -90,7 +91,8 @@ function describeLoginEntry({ action, actor, subject }: AuditEntry, who: string)
   }
 }
 
-// Describes renames, erasures and changes of retention periods. Returns undefined for any other action.
+// Describes renames and erasures of accounts, deletions of rooms, and changes of retention periods. Returns
+// undefined for any other action.
 function describeErasureEntry(
   { action, subject, room, roomId, retentionDays }: AuditEntry,
   who: string,

@@ -1,5 +1,5 @@
 // Shows browser notifications and plays the notification sound. Notifications go through the service worker,
-// because Android supports no others.
+// because browsers on Android do not let a page show them directly.
 import { signal } from '@preact/signals';
 
 import { pathOf } from '../common/names';

@@ -131,7 +131,7 @@ function onSleep(asleep: () => void, awake: () => void): () => void {
   };
 }
 
-// A channel that reaches no other tab. A tab that uses it becomes its own leader.
+// A channel that reaches no other tab. A tab that uses it becomes its own leader tab.
 export const disconnectedChannel = (): Channel => ({
   post: () => undefined,
   onMessage: () => undefined,

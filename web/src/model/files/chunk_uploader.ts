@@ -8,9 +8,9 @@ import { ConcurrencyLimiter } from './concurrency_limiter';
 const kMaxConcurrentChunks = 3;
 const kFastChunk_ms = 1_500;
 
-// The timeouts for uploading one chunk. The first attempt gets 15 s, which is enough for a slow connection: a
-// chunk takes 9 s at 30 KB/s. A node allows at most 30 s for a request body, and the total of 45 s leaves
-// those 30 s for a second attempt.
+// The timeouts for uploading or downloading one chunk. The first attempt gets 15 s, which is enough for a
+// slow connection: a chunk takes 9 s at 30 KB/s. A node allows at most 30 s for a request body, and the total
+// of 45 s leaves those 30 s for a second attempt.
 export const kChunkTimeouts: CallOptions = { attempt_ms: 15_000, timeout_ms: 45_000 };
 
 export class ChunkUploader {

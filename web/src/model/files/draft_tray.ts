@@ -56,7 +56,8 @@ function attachmentOf(
   { file, location, withoutLocation = file, scaled, isAnimated }: Item,
   keepsLocation: boolean,
 ): Attachment {
-  // An animation gets no preview, because a JPEG preview would not move. The views then show the file itself.
+  // An animated WebP, PNG or AVIF file gets no preview, because a JPEG preview would not move. The views then
+  // show the file itself, if it is small enough for showsInline().
   const preview = isAnimated ? undefined : scaled?.jpeg;
   return {
     facts: {

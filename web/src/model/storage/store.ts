@@ -239,9 +239,9 @@ class FallbackStore implements Store {
   }
 
   async add(entry: NewEntry, attachments?: readonly Attachment[]): Promise<OutboxEntry> {
-    // Entries in the database are sent before those in memory. If an earlier entry is waiting in memory, the
-    // new entry therefore goes to memory too, so that it cannot overtake the earlier one. This applies only
-    // if both entries have files or neither has, because a message without files need not wait for an upload.
+    // An entry in the database could be sent before an earlier entry that is waiting in memory. To keep the
+    // order, the new entry goes to memory too if such an entry exists. This applies only if both entries have
+    // files or neither has, because a message without files need not wait for an upload.
     const mustFollow = (await this.#memory.list(entry.account)).some(
       ({ state, files }) => state !== 'failed' && !files === !entry.files,
     );
