@@ -32,7 +32,8 @@ export function ActionForm<T>({
   const form = useRef<HTMLFormElement>(null);
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string>();
-  // A form without a Cancel button is only one part of a larger view, so it does not keep that view open.
+  // While the action runs, a form with a Cancel button keeps its dialog open. A form without that button is
+  // only one part of a larger view, which the user may still close.
   const { refuse, refusalNotice } = useRefusalToClose(isBusy && cancel !== undefined);
   const focus = (): void => {
     const field = form.current?.querySelector<HTMLInputElement>('input[data-first-focus]');

@@ -1,4 +1,4 @@
-// The header of a screen in the main pane. On a phone it has a button that leaves the screen.
+// The header of a screen in the main pane. In a narrow window it has a button that leaves the screen.
 import type { ComponentChild, ComponentChildren } from 'preact';
 import { BackButton } from './back_button';
 

@@ -16,7 +16,8 @@ export interface FieldProps {
   readonly inputMode?: 'numeric';
   readonly first?: boolean;
   readonly maxLength?: number;
-  readonly focusRequest?: number; // The input takes the focus whenever this number increases.
+  // If this number is above zero, the input takes the focus when it appears and whenever the number changes.
+  readonly focusRequest?: number;
   readonly change: (value: string) => void;
 }
 

@@ -85,7 +85,8 @@ export function waitingText(queued: number): string {
   return queued === 0 ? '' : `${plural(queued, 'message', 'messages')} waiting`;
 }
 
-// `forMe` is the number of unread direct messages and activity items.
+// `forMe` is the number of unread messages and activity items that need the user's attention, as counted by
+// App.totalUnread.
 export function tabTitle(forMe: number, chatName = ''): string {
   return (forMe === 0 ? '' : `(${badgeText(forMe)}) `) + (chatName || 'Parley');
 }

@@ -38,8 +38,9 @@ class UrlPatterns extends REBuilder {
   }
 
   // Returns the pattern for the characters at which a URL's path may end. linkify-it's default includes all
-  // non-ASCII punctuation, so /wiki/L’Aquila would end at the apostrophe. This pattern leaves that punctuation
-  // out. That is safe because findReferences() has already removed the sentence's punctuation from the URL.
+  // non-ASCII punctuation, so /wiki/L’Aquila would end at the apostrophe. This pattern leaves that
+  // punctuation out. That is safe because findReferences() has already ended the URL at the common non-ASCII
+  // sentence punctuation, such as "。".
   override get_path_terminator(): RegExp {
     return new RegExp(`${this.src_ZCc}|${this.get_text_separators().source}|[()[\\]{}.,"'?!;-]`);
   }

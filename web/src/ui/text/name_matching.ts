@@ -1,5 +1,5 @@
-// Filters and ranks the loaded conversations for the quick switcher. This module follows the server's glob
-// rules, but runs in the browser so that results appear immediately.
+// Matches the names of people and rooms against a typed pattern, and ranks the quick switcher's choices. This
+// module follows the server's glob rules, but runs in the browser so that results appear immediately.
 import { isGlob, lettersOf, spellingsOf } from '../../model/common/names';
 import type { ConversationRow } from '../../model/contract/app';
 
@@ -52,7 +52,7 @@ export function matchingRows(
 export interface Selectable {
   readonly key: string;
   readonly peer: { readonly name: string };
-  readonly gone: boolean;
+  readonly gone: boolean; // The other account was deleted.
 }
 
 // Returns the index of the choice that Enter would open. The first rule that applies decides:

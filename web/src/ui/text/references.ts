@@ -4,14 +4,14 @@
 import { matchesAt } from './code_ranges';
 
 export interface Reference {
-  readonly kind: 'mention' | 'url'; // The text of a 'url' includes any punctuation that follows the URL.
+  readonly kind: 'mention' | 'url'; // The text of a 'url' may include trailing punctuation, such as a comma.
   readonly start: number;
   readonly text: string;
 }
 
 const kScheme = /(?:[hH][tT]{2}[pP][sS]?:\/\/|[mM][aA][iI][lL][tT][oO]:)/u.source;
 export const kUrlStart = new RegExp(String.raw`(?<![a-zA-Z\d])(?:${kScheme}|[wW]{3}\.)`, 'u');
-// Matches where the label of a named link ends and its destination follows.
+// Matches where the label of a named link, `[label](destination)`, ends and the destination follows.
 const kLabelEnd = new RegExp(String.raw`\]\(${kScheme}`, 'uy');
 // A URL ends at spaces, double quotation marks, directional controls, and common Arabic and CJK punctuation.
 const kUrlChar =
