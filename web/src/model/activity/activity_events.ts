@@ -27,9 +27,9 @@ const kMayFollowAnyThread = [PersonalChangeKind.MARKED_UNREAD, PersonalChangeKin
 export const isLateActivity = ({ event }: WatchResponse): boolean =>
   event.case === 'personalChange' && event.value.kind === PersonalChangeKind.LATE_ACTIVITY;
 
-// Whether a message in a room quotes one of the account's messages. If a reply in a thread has no quote, its
-// `replyTo` holds the thread's first message. A reply that really quotes the first message looks the same, so
-// this function returns false for both kinds of reply.
+// Whether another sender's message in a room quotes one of the account's messages. If a reply in a thread has
+// no quote, its `replyTo` holds the thread's first message. A reply that really quotes the first message
+// looks the same, so this function returns false for both kinds of reply.
 export function repliesTo(message: Message, account: bigint): boolean {
   const quote = message.details?.replyTo;
   return (

@@ -48,7 +48,7 @@ export class ActivityModel implements Activity {
   readonly isAvailable;
   readonly isLoaded = computed(() => this.#unreadPages.loaded.value !== undefined);
   readonly unreadCount = computed(() => this.#unread.value.length);
-  // The unread mentions and replies, by message id.
+  // The unread items for mentions and quotes, by message id.
   readonly unreadMessages = computed(() => byMessageId(this.#unread.value.filter((item) => !isThread(item))));
   // The number of unread items, by room id.
   readonly countsByRoom = computed(() => {

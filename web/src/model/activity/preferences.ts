@@ -1,5 +1,6 @@
 // The user's notification levels, favorites, quiet hours and saved messages. They are cached in the browser,
-// so that they apply as soon as the web app starts, and also while no node is reachable.
+// so that they apply as soon as the web app starts, and also while no node is reachable. For saved messages,
+// the cache holds only the ids.
 import { computed, signal } from '@preact/signals';
 
 import type { FailoverCaller } from '../../api/failover_caller';

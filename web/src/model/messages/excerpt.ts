@@ -95,8 +95,8 @@ export class Excerpt {
     );
   }
 
-  // Reloads the shown messages and drops the others. Called after events were missed. If `mayUse` rejects the
-  // response, the excerpt stays as it is.
+  // Reloads the excerpt's shown messages and drops its other messages. Called after a reload of the main
+  // window. If `mayUse` rejects the response, the excerpt stays as it is.
   async reload(mayUse: (page: ListMessagesResponse) => boolean): Promise<void> {
     const [startedIn, before] = [this.#generation, this.#window.peek()];
     const first = before?.shown[0];

@@ -25,10 +25,9 @@ export class LoadedMessages {
     () => this.#joinsInRange(),
     ({ position }) => position,
   );
-  // Each page of messages is read at some log position. This is the lowest such position among the pages
-  // loaded since the last reload began. A message's id is its log position, so a message with an id up to
-  // this position was sent before any of those pages was read. If such a message is not loaded, it has
-  // therefore been deleted or is older than the loaded messages.
+  // Each page of messages is read at some log position. This is the lowest such position among the pages of
+  // the last successful reload and the pages loaded since. All of those pages already include the effect of
+  // every event up to this position.
   lowestPagePosition = 0n;
   readonly #joins = signal<ReadonlyMap<bigint, JoinNotice>>(new Map());
   readonly #account: bigint;

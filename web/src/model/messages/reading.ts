@@ -1,8 +1,8 @@
 // Tracks what the user has seen in an open conversation or thread, and turns that into read marks.
 //
 // In a room and in its threads, a read mark is a position, so it also covers all earlier messages. A jump
-// therefore pauses reading: the user has not seen the messages that the jump skipped. Activity items are marked
-// one by one, and only when their own message has been on screen.
+// therefore pauses reading: the user has not seen the messages that the jump skipped. The activity items for
+// mentions and quotes are marked one by one, and only when their own message has been on screen.
 import { batch, computed, effect, signal } from '@preact/signals';
 
 import type { Message } from '../../gen/parley/v1/api_pb';
