@@ -16,8 +16,8 @@ function focusComposer(): void {
   (find('.thread-panel .composer textarea') ?? find('.composer textarea'))?.focus();
 }
 
-// Escape closes the cluster view or the thread. If nothing is open, it jumps to the newest message and focuses the
-// composer.
+// Escape closes the cluster view or the thread. If neither is open, it jumps to the newest message and
+// focuses the composer.
 function escape(view: View): void {
   if (document.querySelector('dialog:modal') !== null) return;
   // No dialog is on screen, but the user may have requested a dialog whose code is still being downloaded.

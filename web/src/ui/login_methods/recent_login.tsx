@@ -14,8 +14,8 @@ import { SsoButton } from './sso_button';
 import { useOwnLogins, type OwnLogins } from './with_logins';
 
 // Single sign-on reloads the page, which interrupts the action that needed the login. After the reload,
-// resume() holds that action until the action's view opens again and repeats it. If the view does not open
-// within this time, the action is dropped, because running it later would surprise the user.
+// resume() stores that action, and the action's view repeats it when the view opens again. If the view does
+// not open within this time, the action is dropped, because running it later would surprise the user.
 const kResumeWindow_ms = 30_000;
 
 interface Question {

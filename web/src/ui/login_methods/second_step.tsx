@@ -1,5 +1,5 @@
-// The step of a login that follows the password. The user uses a second factor, or sets one up if the account
-// has none.
+// The step of a login that follows the password. The user confirms the login with a second factor. If the
+// chat requires a second factor and the account has none, the user sets one up instead.
 import { useState } from 'preact/hooks';
 import type { Outcome } from '../../model/contract/common';
 import type { Logins, PendingLogin } from '../../model/contract/logins';

@@ -8,7 +8,7 @@ import { useUserSearch } from '../search/quick_switcher';
 import { useView } from '../state/view_state';
 
 // The maximum number of selected people that the picker lists in addition to the search results. "Select all"
-// can select more people than this. The picker then counts the rest, but does not list them.
+// can select more people than this. The rest stay selected, but are not listed.
 const kMaxExtraRows = 200;
 
 // The picker offers no bots, because a group cannot have one, and only the admin dialog can add one to a

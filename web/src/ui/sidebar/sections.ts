@@ -36,9 +36,10 @@ export function nextUnread(
   return null;
 }
 
-// Returns the conversations that Activity lists as unread, which are normally the direct and group conversations. In
-// each returned row, the unread count `forMe` leaves out the replies in threads, because Activity lists those
-// separately. During an unfinished upgrade there are no activity items, so the rooms with mentions are listed too.
+// Returns the conversations that Activity lists as unread, which are normally the direct and group
+// conversations. In each returned row, the unread count `forMe` leaves out thread-only replies, because
+// Activity lists those separately. If the cluster's state format is too old to have activity items, the rooms
+// with mentions are listed too.
 export function conversationsInActivity(
   rows: readonly ConversationRow[],
   activity: Activity,
@@ -61,7 +62,7 @@ export function activityBadgeCount(rows: readonly ConversationRow[], activity: A
     if (room) items -= forMe;
     else threads = threads.filter(({ peer }) => peer.conversationId !== id);
   }
-  // The rooms' counts can load before the activity does, and `items` is negative until then.
+  // The rooms' counts can load before the activity does, and `items` can be negative until then.
   return (
     Math.max(0, items) + threads.length + conversationsInActivity(rows.filter(isUnread), activity).length
   );

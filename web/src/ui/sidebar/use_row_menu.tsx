@@ -32,7 +32,7 @@ export function useRowMenu(rows: readonly ConversationRow[]) {
     onClick: (event: MouseEvent) => {
       if (event.target instanceof Element && event.target.closest('.row-more')) open(event);
     },
-    // Shift and a right click opens the browser's own menu.
+    // A right click with Shift held down opens the browser's own menu.
     onContextMenu: (event: MouseEvent) => {
       cancelPress();
       if (!(event.shiftKey && event.button === 2) && open(event)) event.preventDefault();

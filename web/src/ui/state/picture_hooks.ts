@@ -23,9 +23,10 @@ export function useIsNear(element: RefObject<Element | null>, isWatched = true):
   return isNear;
 }
 
-// Returns the picture's URL, undefined while it loads, or null if it cannot be loaded. If `source` changes,
-// the previous URL stays until the next is ready. This prevents a flicker when a message is committed,
-// because `source` then changes from a file in the outbox to the same file in the cluster.
+// Returns the picture's URL, or null if the picture cannot be loaded. Returns undefined while the picture
+// loads, and while `isWanted` is false. If `source` changes, the previous URL stays until the next is ready.
+// This prevents a flicker when a message is committed, because `source` then changes from a file in the
+// outbox to the same file in the cluster.
 export function usePicture(source: PictureSource, isWanted: boolean): string | null | undefined {
   const { files } = useTeam();
   const [url, setUrl] = useState<string | null>();

@@ -57,8 +57,8 @@ export class Router {
   readonly opened = signal<OpenConversation | null>(null);
   readonly thread = signal<bigint | null>(null);
   readonly screen = signal<Screen | null>(null);
-  // The list screen that was shown last, to which a conversation's Back button returns. It needs a default, because a
-  // link can open a conversation before any such screen has been shown.
+  // The screen that was shown last, such as Activity. A conversation's Back button returns to that screen.
+  // The default is needed because a link can open a conversation before any screen has been shown.
   readonly lastScreen = signal<Screen>('conversations');
   readonly linkedMessage = signal<bigint | null>(null);
   readonly clusterShown = signal(false);
