@@ -13,8 +13,8 @@ declare const __PAGE_FILES__: readonly string[];
 const kCacheName = 'parley-page';
 const kNetworkTimeout_ms = 3_000;
 
-// The web app's path, such as '/', or '/chat/' behind a proxy. Other paths of the origin belong to other
-// applications.
+// The web app's path, such as '/', or '/chat/' behind a proxy. Paths that do not start with it may belong to
+// other applications.
 const kRoot = new URL('./', self.location.href).pathname;
 
 // An asset's name contains a hash of its content, so a cached asset never goes stale. Old assets are deleted

@@ -1,7 +1,7 @@
-// Tracks the outcome of one write across its attempts, and decides whether to retry (rule 6). Once the
-// outcome is unknown, only a response with a log position can settle it, because such a response is final:
-// every retry with the same request id would get it too. A refusal without a position says only that the
-// refused attempt had no effect. An earlier attempt may still have succeeded.
+// Tracks the outcome of one write across its attempts, and decides whether to retry (docs/protocol.md,
+// rule 6). Once the outcome is unknown, only a response with a log position can settle it, because such a
+// response is final: every retry with the same request id would get it too. A refusal without a position says
+// only that the refused attempt had no effect. An earlier attempt may still have succeeded.
 import { Code } from '@connectrpc/connect';
 
 import { isFinal, isRefused, isRetryable, serverTime_ms, type AttemptError } from './errors';

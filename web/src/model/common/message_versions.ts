@@ -30,8 +30,8 @@ export const withThread = (sent: Message, threadId: bigint, threadOnly: boolean)
 export const fullDetailsOf = ({ details }: Message): MessageDetails | undefined =>
   details?.threadId && !details.replyTo && !details.retracted ? undefined : details;
 
-// A copy without full details comes from the response to a send. It gets the version -1, so that every copy
-// with details counts as newer.
+// A copy lacks full details if it comes from the response to a send, or if all its details are empty. Such a
+// copy gets the version -1, so that every copy with full details counts as newer.
 const versionOf = (message: Message): bigint => fullDetailsOf(message)?.version ?? -1n;
 const lastReplyIdOf = (message: Message): bigint => message.details?.thread?.lastReplyId ?? 0n;
 

@@ -202,9 +202,9 @@ export class EventFeed implements WatchHandler {
       else this.#markReadOnly();
       if (isUsable) this.#endProbe();
       else this.#beginProbe();
-      // If the heartbeat contradicts a probe of the same address, that address is a load balancer, and the
-      // stream's node is cut off or far behind while another node is not. Reopen the stream, so that it can reach
-      // that node.
+      // If a probe has found the stream's address usable but this heartbeat does not, the address is probably
+      // a load balancer. The stream's node is then cut off or far behind, while the probe has reached a
+      // better node. Reopen the stream, so that it can reach the better node.
       if (!isUsable && this.#hasProbedUsable) this.#watch?.switchNode();
       this.#hasProbedUsable = false;
       // Send the connection state to the other tabs even if it is unchanged. A tab whose calls have failed
@@ -251,8 +251,9 @@ export class EventFeed implements WatchHandler {
     if (this.#tabs.isLeader.peek()) this.#beginProbe();
   }
 
-  // Called when a call got no response from any node. This matters only before the first stream starts. After
-  // that, the stream determines the connection state.
+  // Called when a call got no response from any node, and also kFirstStreamTimeout_ms after the feed was
+  // created. This matters only before the first stream starts. After that, the stream determines the
+  // connection state.
   onNoResponse(): void {
     if (this.#state.peek().kind === 'connecting' && !this.#lifetime.signal.aborted) this.reportUnreachable();
   }
@@ -286,9 +287,9 @@ export class EventFeed implements WatchHandler {
     this.#beginProbe();
   }
 
-  // Polls the status of each node in turn, while writes are failing or the stream's node is far behind. This
-  // notices a recovery sooner than the heartbeats, which come every two seconds. It also finds a node that is up to
-  // date and on the majority's side of a partition.
+  // Polls the status of each node in turn, while the cluster is unreachable or read-only, or the stream's
+  // node is far behind. Polling can notice a recovery sooner than the heartbeats, which come every two
+  // seconds. It also finds a node that is up to date and on the majority's side of a partition.
   #beginProbe(): void {
     if (this.#probe) return;
     const probe = new AbortController();
@@ -341,7 +342,7 @@ export class EventFeed implements WatchHandler {
     }
     this.#writable.value = true;
     // Move the watch to `node`, which has reported that the cluster is writable. switchNode() makes the watch
-    // reconnect. The watch then tries `node` first, because the successful probe has made `node` the
+    // reconnect. The watch then normally tries `node` first, because the successful probe has made `node` the
     // preferred node.
     if (node !== this.#node) this.#watch?.switchNode();
   }
