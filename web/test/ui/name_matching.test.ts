@@ -20,6 +20,12 @@ test('a pattern matches by substring or glob, and is never treated as a regular 
   ).toEqual([true, true, true, false, false, false, false, true]);
 });
 
+test("a glob ignores case, and matches a room's name with or without the #", () => {
+  const rows = [row('Anna Berg'), row('#general', 2)];
+  const found = ['anna b*', 'GEN*', '#gen*'].map((pattern) => matchingRows(rows, pattern));
+  expect(found).toEqual([[rows[0]], [rows[1]], [rows[1]]]);
+});
+
 test('Enter opens the manual selection, else an exact match, else the first choice once the search has settled', () => {
   const choice = (name: string, gone = false) => ({ key: `${name}${String(gone)}`, peer: { name }, gone });
   const choices = [choice('bobby'), choice('bob', true), choice('bob')];

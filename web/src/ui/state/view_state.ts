@@ -51,7 +51,6 @@ export interface ShownProfile {
 interface Navigation {
   open(peer: Peer, messageId?: bigint): void;
   openRow(row: ConversationRow): void;
-  openRoom(name: string): void; // Takes a current or former name, without the #.
   openMessage(place: MessagePlace): void;
   openMessageById(id: bigint): void; // Looks up the message's conversation first.
   openThread(threadId: bigint, replyId?: bigint): void; // Opens a thread of the open conversation.
@@ -205,7 +204,6 @@ function createNavigation(router: Router, state: Transient, isNarrow: View['isNa
   return {
     open: (peer, messageId) => go({ peer }, messageId),
     openRow: (row) => go({ peer: peerOfRow(row) }),
-    openRoom: (name) => go({ peer: { name: `#${name}` } }),
     openMessage: ({ peer, messageId, threadId, isActivity }) => {
       const replyId = threadId === undefined || threadId === messageId ? undefined : messageId;
       go({ peer, threadId }, threadId ?? messageId, replyId, isActivity);

@@ -4,7 +4,7 @@ import { isGlob, lettersOf, spellingsOf } from '../../model/common/names';
 import type { ConversationRow } from '../../model/contract/app';
 
 // Returns a function that tests a name against `pattern`. A pattern with `*`, `?` or `[...]` is a glob. Any
-// other pattern matches part of a name, comparing only letters and digits.
+// other pattern matches part of a name, comparing only letters and digits. Both kinds ignore case.
 export function patternTest(pattern: string): (name: string) => boolean {
   if (!isGlob(pattern)) {
     const spellings = spellingsOf(pattern);
@@ -24,7 +24,7 @@ export function patternTest(pattern: string): (name: string) => boolean {
     } else source += letter.replace(/[\\^$.*+?()[\]{}|/]/gu, '\\$&');
   }
   try {
-    const test = new RegExp(`^${source}$`, 'u');
+    const test = new RegExp(`^${source}$`, 'iu');
     return (name) => test.test(name);
   } catch {
     return () => false; // An invalid range, such as [z-a], matches nothing.
@@ -32,7 +32,7 @@ export function patternTest(pattern: string): (name: string) => boolean {
 }
 
 // Returns up to `limit` rows whose names match the pattern. Names that start with the pattern come before
-// names that only contain it. Otherwise the rows keep their order.
+// names that only contain it. Otherwise the rows keep their order. The pattern may omit a room's #.
 export function matchingRows(
   rows: readonly ConversationRow[],
   pattern: string,
@@ -42,7 +42,7 @@ export function matchingRows(
   const rank = (row: ConversationRow): number => (lettersOf(row.peer).startsWith(letters) ? 0 : 1);
   const test = patternTest(pattern);
   return rows
-    .filter((row) => test(row.peer))
+    .filter(({ peer }) => test(peer) || test(peer.replace(/^#/u, '')))
     .map((row, index) => ({ row, index }))
     .sort((a, b) => rank(a.row) - rank(b.row) || a.index - b.index)
     .slice(0, limit)
