@@ -65,14 +65,42 @@ test.each([
   expect(calls).toBe(2);
 });
 
-test('the user learns that unconfirmed new recovery codes may have replaced the old ones', async () => {
-  const caller = callerOf((router) =>
+test('an unconfirmed replacement of the recovery codes is not retried, and the user is warned', async () => {
+  let calls = 0;
+  const caller = callerOf((router) => {
+    router.rpc(LoginService.method.getLoginMethods, () => ({}));
     router.rpc(LoginService.method.createRecoveryCodes, () => {
-      throw refusal(Code.Unavailable, 'NO_LEADER');
-    }),
-  );
+      if (++calls === 1) throw new TypeError('fetch failed');
+      return { recoveryCodes: ['the first attempt could still replace this code'] };
+    });
+  });
   const outcome = await createRecoveryCodes(caller);
   expect(outcome.ok ? '' : outcome.message).toContain('old recovery codes may no longer work');
+  expect(calls).toBe(1);
+});
+
+test('the recovery codes are left alone if no node has a leader, or if another user has logged in', async () => {
+  let calls = 0;
+  const replaceAfter = (onRead: (caller: FailoverCaller) => void) => {
+    const caller: FailoverCaller = callerOf((router) => {
+      router.rpc(LoginService.method.getLoginMethods, () => {
+        onRead(caller);
+        return {};
+      });
+      router.rpc(LoginService.method.createRecoveryCodes, () => {
+        calls += 1;
+        return {};
+      });
+    });
+    return createRecoveryCodes(caller);
+  };
+  const withoutLeader = await replaceAfter(() => {
+    throw refusal(Code.Unavailable, 'NO_LEADER');
+  });
+  const afterLogin = await replaceAfter((caller) => (caller.token = 'another session'));
+  expect(withoutLeader).toMatchObject({ ok: false, unknown: false, reason: 'NO_LEADER' });
+  expect(afterLogin).toMatchObject({ ok: false, unknown: false, reason: 'SIGNED_OUT' });
+  expect(calls).toBe(0);
 });
 
 test('every audit log action has a distinct description', () => {

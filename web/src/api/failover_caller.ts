@@ -9,7 +9,15 @@ import { Code, type Transport } from '@connectrpc/connect';
 
 import { ClusterService } from '../gen/parley/v1/api_pb';
 import type { AttemptError, CallErrorKind } from './errors';
-import { CallError, isLeaderless, isSessionEnd, isRetryable, serverTime_ms, toAttemptError } from './errors';
+import {
+  CallError,
+  isLeaderless,
+  isRefused,
+  isSessionEnd,
+  isRetryable,
+  serverTime_ms,
+  toAttemptError,
+} from './errors';
 import type { Nodes } from './nodes';
 import type { RequestIds } from './request_ids';
 import { WriteProgress } from './write_progress';
@@ -191,6 +199,24 @@ export class FailoverCaller {
         );
       }
     }
+  }
+
+  // Makes a single attempt at a write that has no request id, and so is not safe to retry. To find a working
+  // node for that attempt, the method first calls `probe`, which must be a read that needs a leader and takes
+  // an empty request.
+  async writeOnce<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+    probe: DescMethodUnary,
+  ): Promise<MessageShape<O>> {
+    const { token } = this;
+    await this.read(probe, {});
+    if (this.token !== token) throw sessionEndedError('refused');
+    const attempt = await this.callOnce(method, request, this.nodes.pick(), kCallTimeout_ms);
+    if (attempt.ok) return attempt.value;
+    const { error } = attempt;
+    const kind = isRefused(error) ? 'refused' : 'unknown';
+    throw new CallError(kind, error.info?.reason ?? 'UNAVAILABLE', error.message, error);
   }
 
   // Probes the nodes in parallel, and returns the first that responds, or null. Skips the nodes in

@@ -1,7 +1,6 @@
 // Implements the `IntegrationAdmin` interface. Nothing is cached: each view loads its data when it opens.
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 
-import { CallError, isRefused } from '../../api/errors';
 import type { FailoverCaller } from '../../api/failover_caller';
 import * as api from '../../gen/parley/v1/on_demand_pb';
 import { keyOf } from '../accounts/access';
@@ -10,7 +9,6 @@ import { botNameOf } from '../common/names';
 import { toEmptyOutcome, toOutcome } from '../common/outcomes';
 import type { HookSettings, IntegrationAdmin, RateLimit, Secret } from '../contract/integrations';
 
-const kSingleAttemptTimeout_ms = 10_000;
 // The timeout for the first attempt of a ListDeliveries call. It is longer than usual, because the node
 // collects the list from its peers and waits up to 2 seconds for one that does not respond.
 const kDeliveriesAttempt_ms = 5_000;
@@ -25,23 +23,12 @@ const methods = api.IntegrationService.method;
 // Makes a write that returns a secret. Such a write has no request id, so it is never retried. A retry could
 // create a second hook. If the write rotates a secret, a delayed first attempt could also be applied after
 // the retry, and replace the secret that the retry has returned.
-async function writeOnce<I extends DescMessage, O extends DescMessage>(
+function writeOnce<I extends DescMessage, O extends DescMessage>(
   caller: FailoverCaller,
   method: DescMethodUnary<I, O>,
   request: MessageInitShape<I>,
 ): Promise<MessageShape<O>> {
-  // The write gets only one attempt, so first find a working node. This read fails over until a node with a
-  // leader responds, and `pick()` then returns that node.
-  await caller.read(methods.getIntegrationSettings, {});
-  const attempt = await caller.callOnce(method, request, caller.nodes.pick(), kSingleAttemptTimeout_ms);
-  if (attempt.ok) return attempt.value;
-  const { error } = attempt;
-  throw new CallError(
-    isRefused(error) ? 'refused' : 'unknown',
-    error.info?.reason ?? 'UNAVAILABLE',
-    error.message,
-    error,
-  );
+  return caller.writeOnce(method, request, methods.getIntegrationSettings);
 }
 
 async function createBot(caller: FailoverCaller, name: string): Promise<bigint> {

@@ -23,15 +23,19 @@ const methods = LoginService.method;
 type FactorProof =
   { code: string } | { passkey: MessageInitShape<typeof PasskeyRegistrationSchema>; label: string };
 
-// Each attempt of this call replaces the account's recovery codes with new ones. The first attempt therefore
-// gets the call's whole timeout, so that no retry overlaps with it. Otherwise the first attempt could commit
-// after the retry, and invalidate the codes that the retry has returned.
+// Each attempt of this call replaces the account's recovery codes with new ones, so the call is never
+// retried. A delayed first attempt could commit after the retry, and invalidate the codes that the retry has
+// returned.
 export async function createRecoveryCodes(caller: FailoverCaller): Promise<Outcome<readonly string[]>> {
   try {
-    const { recoveryCodes } = await caller.read(methods.createRecoveryCodes, {}, { attempt_ms: Infinity });
+    const { recoveryCodes } = await caller.writeOnce(
+      methods.createRecoveryCodes,
+      {},
+      methods.getLoginMethods,
+    );
     return { ok: true, value: recoveryCodes };
   } catch (error) {
-    if (!(error instanceof CallError) || error.kind === 'refused') return toFailure(error);
+    if (!(error instanceof CallError) || error.kind !== 'unknown') return toFailure(error);
     const message =
       "The server didn't confirm this, so your old recovery codes may no longer work. Create new ones.";
     return { ok: false, unknown: true, reason: error.reason, message };
