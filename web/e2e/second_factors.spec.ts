@@ -179,6 +179,13 @@ test('a passkey is added, used and removed', async ({ open, person }) => {
     await expect(settings.getByText('still in progress')).toBeVisible();
     release();
   });
+  await test.step('the codes can be copied without the Clipboard API, although two dialogs are open', async () => {
+    await page.context().grantPermissions(['clipboard-read']);
+    await page.evaluate(() => (navigator.clipboard.writeText = () => Promise.reject(new Error('denied'))));
+    await press(page, 'Copy codes');
+    const shown = await codeList(page).allTextContents();
+    await expect.poll(() => page.evaluate(() => navigator.clipboard.readText())).toBe(shown.join('\n'));
+  });
   await expectCodesStayOpen(page);
   expect(await saveRecoveryCodes(page)).not.toContain(codes[0]);
   await expectAccessible(settings.getByText('Work laptop'));

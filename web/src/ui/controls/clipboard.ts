@@ -20,9 +20,9 @@ function copySelection(text: string): boolean {
   box.value = text;
   box.readOnly = true; // Keeps a phone's keyboard from opening.
   box.className = 'visually-hidden';
-  // Put the field inside the modal dialog if one is open, because elements behind a modal dialog cannot be
-  // selected.
-  (document.querySelector('dialog:modal') ?? document.body).append(box);
+  // Put the field inside the topmost modal dialog if one is open, because elements behind that dialog cannot
+  // be selected. A dialog that opens from another dialog comes later in the document.
+  ([...document.querySelectorAll('dialog:modal')].at(-1) ?? document.body).append(box);
   box.select();
   try {
     // eslint-disable-next-line @typescript-eslint/no-deprecated -- There is no alternative without HTTPS.
