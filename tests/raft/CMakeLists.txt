@@ -1,6 +1,7 @@
 parley_test(raft_codec_test SOURCES codec_test.cc DEPENDS parley_raft)
 parley_test(raft_unit_test
   SOURCES
+    core_test.cc
     durability_test.cc
     durable_positions_test.cc
     log_test.cc

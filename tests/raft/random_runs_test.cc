@@ -10,12 +10,10 @@
 #include <cstdlib>
 #include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "raft/random.h"
 #include "scripted_cluster.h"
-#include "testing.h"
 
 namespace parley::raft::testing {
 namespace {
@@ -376,21 +374,6 @@ void expect_happened(const std::map<std::string, int>& counts, const std::vector
 std::uint64_t scaled_run_count(std::uint64_t count) {
   const char* factor = std::getenv("PARLEY_RUNS_FACTOR");  // NOLINT(concurrency-mt-unsafe): one thread
   return factor == nullptr ? count : count * std::stoull(factor);
-}
-
-TEST(CoreValue, CopyCanBeAssignedToMovedFromCore) {
-  Core core(Config{.self = {NodeId(1), Incarnation(1)}}, RecoveredLog{}, Index());
-  const Core moved = std::move(core);
-  core = moved;
-  EXPECT_TRUE(core == moved);
-}
-
-TEST(CoreCompaction, PointFromBeforeAnInstalledSnapshotIsIgnored) {
-  Core core(Config{.self = member(1)}, RecoveredLog{}, Index());
-  const Configuration newer{.voters = members({1, 4, 5})};
-  ASSERT_TRUE(core.install({.index = Index(200), .term = Term(2), .configuration = newer}));
-  core.compacted({.index = Index(100), .term = Term(2), .configuration = {.voters = members({1, 2, 3})}});
-  EXPECT_EQ(core.configuration().voters, newer.voters);
 }
 
 TEST(RandomRuns, ThreeNodes) {

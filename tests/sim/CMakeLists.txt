@@ -2,6 +2,7 @@ parley_test(sim_test
   SOURCES
     command_line_test.cc
     failover_test.cc
+    log_checker_test.cc
     membership_status_test.cc
     rollback_test.cc
     scheduler_test.cc
