@@ -27,8 +27,8 @@ class HeartbeatSchedule {
   void add(std::uint64_t connection_id, Watch watch, Time now) {
     std::vector<Watch>& group = groups_[connection_id];
     if (group.empty()) {
-      const Time tick = now - now.time_since_epoch() % (interval_ / kTicksPerInterval);
-      due_times_.emplace(tick + interval_, connection_id);
+      const Time slot_start = now - now.time_since_epoch() % (interval_ / kSlotsPerInterval);
+      due_times_.emplace(slot_start + interval_, connection_id);
     }
     group.push_back(std::move(watch));
   }
@@ -54,9 +54,9 @@ class HeartbeatSchedule {
   }
 
  private:
-  // The interval is divided into this many ticks. Due times are rounded down to a whole tick, so that
-  // send_due() has work at most once per tick.
-  static constexpr int kTicksPerInterval = 100;
+  // The interval is divided into this many slots. Due times are rounded down to the start of a slot, so that
+  // send_due() has work at most once per slot.
+  static constexpr int kSlotsPerInterval = 100;
 
   using DueTime = std::pair<Time, std::uint64_t>;  // The second value is a key of `groups_`.
 

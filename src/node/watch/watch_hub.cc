@@ -442,6 +442,11 @@ void WatchHub::end_watch(Watch& watch, const base::Error& error) {
   watch.sink->on_end(error);
 }
 
+void WatchHub::mark_ended(Watch& watch) {
+  watch.stage = WatchStage::ended;
+  has_ended_watches_ = true;
+}
+
 void WatchHub::remove_ended() {
   has_ended_watches_ = false;
   const auto has_ended = [](const WatchPtr& watch) { return watch->stage == WatchStage::ended; };

@@ -260,9 +260,4 @@ void WatchHub::on_page_read(const ReplayPage& page) {
   }
 }
 
-void WatchHub::mark_ended(Watch& watch) {
-  watch.stage = WatchStage::ended;
-  has_ended_watches_ = true;
-}
-
 }  // namespace parley::node
