@@ -34,7 +34,7 @@ class WriteHistoryTest : public ::testing::Test {
     for (const std::uint64_t id : {10U, 11U, 12U}) {
       const std::size_t number = history_.begin(Speaker::ann);
       history_.on_acknowledged(number, id);
-      history_.on_delivered(Speaker::bob, number, id);
+      history_.on_delivered(Speaker::bob, number);
     }
     history_.on_refused(history_.begin(Speaker::bob));
   }
@@ -71,7 +71,7 @@ TEST_F(WriteHistoryTest, DuplicateIsReported) {
 }
 
 TEST_F(WriteHistoryTest, DeliveredTwiceIsDuplicateAndNeverDeliveredIsLost) {
-  history_.on_delivered(Speaker::bob, 0, 10);
+  history_.on_delivered(Speaker::bob, 0);
   history_.on_acknowledged(history_.begin(Speaker::bob), 14);
   EXPECT_FALSE(history_.all_acknowledged_are_delivered());
   auto stored = correct_messages();

@@ -68,7 +68,7 @@ class Workload::Receiver final : public client::WatchHandler {
     }
     if (const auto number = parse_number_tag(event.message().body())) {
       const std::scoped_lock lock(workload_.mutex_);
-      workload_.history_.on_delivered(recipient_, *number, event.message().id());
+      workload_.history_.on_delivered(recipient_, *number);
       const std::string& body = event.message().body();
       workload_.last_message_ =
           fmt::format("{}: {}", event.message().sender(), body.substr(0, body.rfind(" #")));

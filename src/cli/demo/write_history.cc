@@ -61,7 +61,7 @@ void WriteHistory::on_refused(std::size_t number) {
 
 void WriteHistory::on_unknown(std::size_t number) { writes_.at(number).was_unknown = true; }
 
-void WriteHistory::on_delivered(Speaker receiver, std::size_t number, std::uint64_t) {
+void WriteHistory::on_delivered(Speaker receiver, std::size_t number) {
   if (number < writes_.size() && writes_[number].sender == other(receiver)) {
     ++writes_[number].deliveries;
     ++counts_.delivered;

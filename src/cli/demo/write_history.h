@@ -28,7 +28,8 @@ struct WriteCounts {
   std::size_t delivered = 0;
 };
 
-// A message that a node stores and whose text ends in a write's number (see tag_with_number()).
+// A stored message whose text ends in a number tag (see tag_with_number()). A person may have typed the tag,
+// so the message need not be one of the demo's writes.
 struct StoredMessage {
   Speaker sender = Speaker::ann;
   std::size_t number = 0;
@@ -58,7 +59,7 @@ class WriteHistory {
   void on_refused(std::size_t number);
   void on_unknown(std::size_t number);
   // Records that the watch of `receiver` delivered the message.
-  void on_delivered(Speaker receiver, std::size_t number, std::uint64_t message_id);
+  void on_delivered(Speaker receiver, std::size_t number);
   // Call when a watch may have skipped events. An undelivered message then no longer counts as lost.
   void disable_delivery_check() { delivery_is_checked_ = false; }
 
