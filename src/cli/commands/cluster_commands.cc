@@ -377,7 +377,7 @@ void add_cluster_commands(Command& program) {
   set_handler(adding, bind_args(add_node, args));
   add_remove_command(cluster, args);
   Command& replacing =
-      add_command(cluster, "replace", "Let a new node take over the id of a node whose data is lost",
+      add_command(cluster, "replace", "Demote a lost node to a learner, to prepare for replacing it",
                   "parley cluster replace 3");
   replacing.arguments = {node_id_argument(args, Arity::one, "The id of the node to replace")};
   replacing.options = {{.name = "--force",

@@ -259,20 +259,21 @@ void add_rename_and_erase_commands(Command& admin, const ErasureArgsPtr& args) {
   Command& erasing = add_command(admin, "erase", "Erase a person permanently, with or without their messages",
                                  "parley admin erase bob --keep-messages");
   erasing.arguments = {name};
-  erasing.options = {{.name = "--with-messages",
-                      .value_name = {},
-                      .help = "Also erase the person's messages, reactions and files",
-                      .parse = flag_into(args->erases_messages)},
-                     {.name = "--keep-messages",
-                      .value_name = {},
-                      .help = "Keep the messages that the person sent, under an anonymous name; received "
-                              "direct messages are still erased",
-                      .parse = flag_into(args->keeps_messages)},
-                     {.name = "--account-id",
-                      .value_name = "ID",
-                      .help = "Select a deleted account, as parley admin deleted-accounts shows it",
-                      .parse = count_into(args->account_id)},
-                     yes_option(*args)};
+  erasing.options = {
+      {.name = "--with-messages",
+       .value_name = {},
+       .help = "Also erase the person's messages, reactions and files",
+       .parse = flag_into(args->erases_messages)},
+      {.name = "--keep-messages",
+       .value_name = {},
+       .help = "Keep the messages that the person sent, under an anonymous name; received "
+               "direct messages are still erased",
+       .parse = flag_into(args->keeps_messages)},
+      {.name = "--account-id",
+       .value_name = "ID",
+       .help = "Select the account by id; needed for a deleted account (see parley admin deleted-accounts)",
+       .parse = count_into(args->account_id)},
+      yes_option(*args)};
   add_request_id_option(erasing, args->request_id);
   set_handler(erasing, with_rpc_helper(args, erase_person));
 
