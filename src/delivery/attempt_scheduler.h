@@ -71,10 +71,9 @@ class AttemptScheduler {
     std::set<Rank> candidates;
     std::size_t in_flight = 0;
   };
-  // An index of the groups that have one particular Responsiveness. Each of these groups has an entry while
-  // it has candidates. The key is the rank of the candidate that goes first in the group, and the value is
-  // the group's number of attempts in flight. The map is sorted by rank, so next() can stop at the first
-  // group that may start an attempt.
+  // Holds one entry for each group that has candidates. The key is the rank of the group's first candidate,
+  // and the value is the group's number of attempts in flight. There is one such map for each Responsiveness.
+  // The map is sorted by rank, so next() can stop at the first group that may start an attempt.
   using FirstCandidates = std::map<Rank, std::size_t>;
 
   // Calls `change` with the group's state, and updates `first_candidates_`.

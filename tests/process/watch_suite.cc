@@ -36,7 +36,8 @@ struct WatchConnection {
   std::size_t messages_before = 0;  // How many messages the watch had received before this connection.
 };
 
-// Records everything that a watch reports. Thread-safe.
+// Records a watch's connections, new messages and errors, and counts its heartbeats. Ignores all other
+// events. Thread-safe.
 class WatchRecorder final : public client::WatchHandler {
  public:
   void on_connected(const std::string& server, std::uint64_t position) override {

@@ -141,8 +141,9 @@ class FaultyFileSystem final : public wal::FileSystem {
   static void apply(Names& names, const NameChange& change);
   void lose_unsynced(Inode& inode);
   static void put_sector(std::string& content, std::uint64_t sector, std::string_view bytes);
-  // Marks the sectors in the byte range as unsynced. Must be called before the range is overwritten, so that
-  // it can save the sectors' old contents.
+  // Marks the sectors in the byte range as unsynced. If a sector is already unsynced, saves its current
+  // contents, because a power failure may leave that version on the disk. Must therefore be called before the
+  // range is overwritten.
   static void mark_dirty(Inode& inode, std::uint64_t begin, std::uint64_t end);
   [[nodiscard]] std::uint64_t used_bytes() const;
   [[nodiscard]] std::optional<int> write(InodeId id, std::uint64_t offset_bytes, std::string_view bytes);
