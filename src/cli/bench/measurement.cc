@@ -26,7 +26,8 @@ constexpr milliseconds kMetricsTimeout{5'000};
 // Gaps between acknowledgements are recorded if they are at least this long, because a change of leader may
 // have caused them. If the value of --over is smaller, that value is the threshold instead.
 constexpr milliseconds kMinRecordedGap{5};
-constexpr std::size_t kMessagesPerRead = 20;  // The number of messages that one read fetches.
+// The number of messages that one read fetches. It must equal kPageSize in load/load_generator.cc.
+constexpr std::size_t kMessagesPerRead = 20;
 // How long the end of a benchmark waits to learn which node leads. After Ctrl-C, this short time also
 // replaces the usual timeout for reading the metrics.
 constexpr milliseconds kFinalWait{1'000};

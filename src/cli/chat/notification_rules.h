@@ -16,8 +16,8 @@ namespace parley::cli {
 struct NotificationSettings {
   v1::NotificationLevel level = v1::NOTIFICATION_LEVEL_UNSPECIFIED;
   bool is_group = false;
-  // In a muted room, only these can notify: a quote, a reply in a followed thread, and a mention other than
-  // @all.
+  // In a muted room, only these can notify: a quote of the account's message, a reply in a followed thread,
+  // and a mention other than @all.
   bool is_muted = false;
   bool follows_thread = false;
 };

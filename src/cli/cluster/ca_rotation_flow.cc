@@ -59,8 +59,8 @@ base::Result<v1::CaRotation> query_rotation(const std::string& data, const clien
 
 bool is_temporary_failure(const base::Error& error) { return exit_code_of(error) == ExitCode::unavailable; }
 
-// Returns `call` with the option to wait for a leader. Only a command's first call waits. Later calls return
-// at once, so that the progress display can report a missing leader.
+// Returns `call` with the option to wait for a leader. Only the first call in follow_rotation() waits. Its
+// later calls do not, so that the progress display can report a missing leader.
 client::AdminCallOptions waiting_for_leader(client::AdminCallOptions call) {
   call.waits_for_leader = true;
   return call;

@@ -66,7 +66,7 @@ std::string describe_closed_address(const base::Address& address, tls::BlockingC
   if (address.port == 0) {
     return "(not known yet)";
   }
-  // Blame the host name only if DNS says that it does not exist, and not if the lookup timed out.
+  // Blame the host name only if the lookup has failed, and not if it is still running at the deadline.
   const auto resolved = base::HostResolver().resolve(address.host, deadline);
   const bool is_unknown_name =
       !resolved && resolved.error() == base::HostResolver::ResolveError::no_such_host;
@@ -160,8 +160,8 @@ void record_probe(const char* flag, const base::Address& address, AddressProbe p
   std::ranges::move(probe.problems, std::back_inserter(observation.address_problems));
 }
 
-// `web_probe` is the probe of the member's web address. It is an empty future if this machine cannot reach
-// that address (see hides_web_port()).
+// `web_probe` is the probe of the member's web address. It is an empty future if that address is a loopback
+// address but the member's peer address is not (see hides_web_port()).
 health::NodeObservation examine_node(const v1::Node& node, const v1::GetStatusResponse& status,
                                      const std::shared_future<AddressProbe>& web_probe,
                                      tls::BlockingConnection::Time deadline) {
@@ -180,8 +180,8 @@ health::NodeObservation examine_node(const v1::Node& node, const v1::GetStatusRe
                ? std::vector<AddressProblem>()
                : probe_outside_hosts("--advertise-client", at.client_address(), status, deadline);
   });
-  // Do not probe another node's client address if it is a loopback address. The probe would connect to this
-  // machine, and could mistake the local node for `node`.
+  // Do not probe another node's client address if it is a loopback address but that node's peer address is
+  // not. The probe would connect to this machine, and could mistake the local node for `node`.
   const bool can_reach_client_port = node.id() == status.node_id() || !at.hides_client_port();
   health::NodeObservation observation{
       .id = node.id(),

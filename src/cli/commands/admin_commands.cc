@@ -25,7 +25,7 @@ struct AdminArgs {
   std::string request_id;
   std::string name;
   std::string pattern;
-  std::optional<std::string> session_to_end;  // An empty string means all sessions.
+  std::optional<std::string> session_to_end;  // An empty string means all sessions except the current one.
   v1::Registration registration_mode{};
   std::uint64_t uses = 0;
   std::uint64_t days = 0;
