@@ -105,8 +105,8 @@ bool Dispatcher::needs_catch_up(const RetryQueue& queue) const {
 
 // Successive catch-up scans alternate between the receivers that are nearest to the head and the receiver
 // that is farthest from it. A receiver that is a day behind therefore does not delay those that are a second
-// behind. A scan for the farthest receiver also serves every other receiver whose position is in the scanned
-// range.
+// behind. A scan for the farthest receiver also serves the other receivers whose positions are in the scanned
+// range, unless they are paused.
 std::optional<chat::ScanRequest> Dispatcher::catch_up_scan() {
   if (!may_need_catch_up_) {
     return std::nullopt;

@@ -2,7 +2,7 @@
 // saved (docs/delivery.md). A leader creates one from the saved positions, and discards it when its term
 // ends.
 //
-// The class is passive and deterministic, and holds only ids, never the text of a message. Its caller runs
+// The class is passive and deterministic, and holds the ids of messages but never their text. Its caller runs
 // the scans, sends the requests, saves the positions and passes in the time. Not thread-safe.
 #pragma once
 
@@ -78,8 +78,9 @@ class Dispatcher {
     ReceiverGroup group;  // The receiver's group when the attempt began.
   };
   // Says what has changed since the delivery positions were last saved, which determines when the next save
-  // is due. If a notice has finished or a receiver has changed, the save is due after `save_interval_ms`. If
-  // only the scan has advanced, it is due after the longer `idle_save_interval_ms`.
+  // is due. If a notice was delivered, skipped, dropped or set aside, or a receiver's settings have changed,
+  // the save is due after `save_interval_ms`. If new messages have only been scanned, the save is due after
+  // the longer `idle_save_interval_ms`.
   enum class Unsaved : std::uint8_t { nothing, scanned_messages, urgent_changes };
 
   void set_time(Now now);

@@ -1,5 +1,5 @@
-// Finds out which of several HTTP addresses serves Parley's web app, by requesting /readyz from all of them
-// in parallel. This needs no login.
+// Finds out which of several HTTP addresses serves Parley's web app, by probing all of them in parallel. A
+// probe of a plaintext address requests /readyz, which needs no login.
 #pragma once
 
 #include <chrono>

@@ -127,7 +127,7 @@ ExitCode with_uploads(RpcHelper& rpc, const UploadArgs& args,
       if (context.client()
               .write<v1::DeleteFileResponse>(request, {.timeout = std::chrono::milliseconds(900)})
               .index() != 0) {
-        break;  // Give up at the first failure. The cluster deletes unsent files after a day anyway.
+        break;  // Give up at the first failure. The cluster deletes unsent files within a day anyway.
       }
     }
   }

@@ -21,9 +21,9 @@ struct LineLayout {
   [[nodiscard]] std::string_view text_of_rows(std::size_t first, std::size_t last) const;
 };
 
-// Lays out `prompt` followed by `input`, starting in the first column. Control characters are shown in caret
-// notation (^G), and tabs as spaces. As in readline, the parts of the prompt between \1 and \2 are terminal
-// sequences of zero width. Requires a UTF-8 locale.
+// Lays out `prompt` followed by `input`, starting in the first column. A newline starts a new row, a tab is
+// shown as spaces, and other ASCII control characters are shown in caret notation (^G). As in readline, the
+// parts of the prompt between \1 and \2 are terminal sequences of zero width. Requires a UTF-8 locale.
 [[nodiscard]] LineLayout lay_out_line(std::string_view prompt, std::string_view input, std::size_t columns);
 
 }  // namespace parley::cli

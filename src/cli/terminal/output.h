@@ -34,7 +34,7 @@ void print_warning(std::string_view reason, std::string_view message, bool as_js
 // of the write.
 void print_error_after_write(const base::Error& error, bool as_json);
 
-// Returns the message as one line of JSON, including fields that have their default value.
+// Returns the message as one line of JSON, including scalar fields that have their default value.
 [[nodiscard]] std::string to_json(const google::protobuf::Message& message);
 // Returns {"code":…,"message":…,"details":[ErrorInfo]}. If `request_id` is not empty, it is added as
 // "requestId", with which the write can be retried safely.
