@@ -38,7 +38,8 @@ struct ClusterArgs {
 using ClusterArgsPtr = std::shared_ptr<ClusterArgs>;
 
 // Sends an admin operation to the local node. On success, prints the line that `format_response` returns.
-// Prints `unfinished_text` if the node started the operation but did not see it finish.
+// Prints `unfinished_text` if the node started the operation but did not see it finish. With --json, the
+// response or the error is printed instead of these texts.
 template <class Response>
 ExitCode run_admin_operation(
     CliContext& context, const ClusterArgs& args, const std::string& progress_text,

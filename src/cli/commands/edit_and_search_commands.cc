@@ -124,8 +124,8 @@ bool contains_filter(std::string_view text) {
 
 // Restores the quotes that the shell removed from search terms such as "a phrase", in:"a room" and
 // from:"a name". An argument that contains a space gets quotes. However, an argument that already contains
-// quotes or search operators is taken to be a complete query, and is returned unchanged. An `in:` or `from:`
-// at the very start does not count as such an operator: the quotes go after it.
+// quotes, a `*` or a filter is taken to be a complete query, and is returned unchanged. An `in:` or `from:`
+// at the very start does not count as such a filter: the quotes go after it.
 std::string restore_quotes(const std::string& word) {
   const bool is_filter = word.starts_with("in:") || word.starts_with("from:");
   const std::string keyword = word.substr(0, is_filter ? word.find(':') + 1 : 0);
@@ -155,9 +155,9 @@ base::Result<bool> names_an_account(CliContext& context, const std::string& send
 }
 
 // Returns the part of the query for one argument. The shell passes from:"Anna Schmidt" in the same form as
-// the complete query "from:ann lunch". The argument counts as a complete query if it is the only argument
-// and its first word names an account, so that nobody can change the result by choosing a display name.
-// Otherwise it counts as one name if somebody has that name.
+// the complete query "from:ann lunch". Such an argument counts as a complete query if it is the only argument
+// and the word after `from:` names an account, so that nobody can change the result by choosing a display
+// name. Otherwise all the text after `from:` counts as one name, provided that a trial search accepts it.
 base::Result<std::string> to_query_part(CliContext& context, const std::string& word, bool is_only_argument) {
   std::string quoted = restore_quotes(word);
   if (quoted == word || !word.starts_with("from:")) {

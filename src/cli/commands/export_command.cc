@@ -1,5 +1,5 @@
-// The `export` command: writes all messages that an account can see, both as JSON lines and as an HTML page.
-// At most kExportPageSize messages are in memory at a time.
+// The `export` command: writes the messages of an account's direct conversations and joined rooms, both as
+// JSON lines and as an HTML page. At most kExportPageSize messages are in memory at a time.
 #include <fmt/format.h>
 #include <sys/stat.h>
 

@@ -59,8 +59,8 @@ std::expected<std::uint64_t, ExitCode> resolve_room_id(CliContext& context, cons
   return 0;
 }
 
-// Some options of `send` are recognized only before the text. Warns if the text ends with such an option,
-// because the user probably did not mean to send the option as text.
+// Some options of `send` are recognized only before the text. Warns if the text ends with --file, --thread or
+// --reply-to and a value, because the user probably did not mean to send the option as text.
 void warn_about_option_in_text(const std::vector<std::string>& words) {
   if (words.size() > 2) {
     const std::string& option = words[words.size() - 2];

@@ -52,7 +52,8 @@ ExitCode set_preference(RpcHelper& rpc, const PreferenceArgs& args,
   return rpc.write<v1::SetConversationPreferenceResponse>(request, success_text);
 }
 
-// Prints each preference that `is_listed` accepts, as `format_line(name, preference)` or as JSON.
+// Prints each preference that `is_listed` accepts, as `format_line(name, preference)` or as JSON. `name` is
+// the conversation's name. Skips conversations that list_conversation_names() does not return.
 ExitCode list_preferences(
     RpcHelper& rpc, const std::function<bool(const v1::ConversationPreference&)>& is_listed,
     const std::function<std::string(const std::string&, const v1::ConversationPreference&)>& format_line) {

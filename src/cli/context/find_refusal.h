@@ -1,5 +1,5 @@
-// Lets a CLI command find a particular refusal in order to reword it. A node's error messages are written for
-// all clients, so they do not refer to the CLI's arguments or options.
+// Lets a CLI command find a particular refusal in order to reword it. Most of a node's error messages are
+// written for all clients, so they do not refer to the CLI's arguments or options.
 #pragma once
 
 #include <string_view>
