@@ -37,7 +37,7 @@ struct Limits {
   // A push to an online account waits until its message is at least this old, so that the person can read the
   // message in an open app.
   std::int64_t read_wait_ms = 5'000;
-  // The shortest time between two pushes for one conversation to one subscription.
+  // After a push is delivered, the subscription's next push for the same conversation waits this long.
   std::int64_t burst_wait_ms = 10'000;
 
   // The wait after a failure. It doubles with each further failure, up to the maximum.
@@ -45,7 +45,7 @@ struct Limits {
   std::int64_t max_backoff_ms = 300'000;
   std::int64_t max_retry_after_ms = 3'600'000;  // The longest wait that a receiver can ask for.
 
-  std::int64_t lifetime_ms = 86'400'000;  // A message that is still undelivered at this age is dropped.
+  std::int64_t lifetime_ms = 86'400'000;  // A notice is dropped when its newest send or edit is this old.
   // The time between two saves of the delivery positions. `save_interval_ms` applies if, since the last save,
   // a notice has been finished or set aside, or a receiver has changed. `idle_save_interval_ms` applies if
   // messages have only been scanned.

@@ -1,5 +1,5 @@
 // Builds a node's report from its /metrics and /readyz, which every release serves without a login, and
-// probes the address of the web app. Thread-safe. The functions block.
+// probes the address of the web app. Thread-safe. probe_node() and probe_web_app() block.
 #pragma once
 
 #include <chrono>
@@ -32,9 +32,8 @@ struct NodeAddresses {
   // Returns true if the node's client address is a loopback address, but its peer address is not. Another
   // machine that dialled that client address would connect to itself, and not to this node.
   [[nodiscard]] bool hides_client_port() const;
-  // Returns true if the node's web address is a loopback address, but its peer address is not. The web
-  // address then refers to a container's published port or to a proxy, which only the node's own machine can
-  // reach.
+  // Returns true if the node's web address is a loopback address, but its peer address is not. Only the
+  // node's own machine can reach such a web address, which may be a container's published port or a proxy.
   [[nodiscard]] bool hides_web_port() const;
 };
 

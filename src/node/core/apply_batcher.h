@@ -1,7 +1,7 @@
 // ApplyBatcher passes work to the apply thread in batches. A batch consists of committed entries and of reads
 // that have passed their read barrier. A batch waits while the apply queue is full or a snapshot is being
-// installed. To form larger batches, a follower also briefly defers entries that no request or watch needs
-// (may_defer). Passive. Used only on the core thread.
+// installed. To form larger batches, a follower without open watches also briefly defers a batch for which no
+// request is waiting (may_defer). Passive. Used only on the core thread.
 #pragma once
 
 #include <vector>
@@ -23,8 +23,8 @@ class ApplyBatcher {
   // Drops the entries in the batch. Returns the writes that were waiting for those entries to be applied.
   [[nodiscard]] ReturnedWrites discard_entries();
   // Passes the batch to the apply thread. Does nothing if the batch is empty, or if the node is switching to
-  // a snapshot. A follower also defers entries that no request or watch needs yet, until kMaxApplyDelay has
-  // passed since the last batch or kMaxDeferredEntries have accumulated.
+  // a snapshot. A follower without open watches also defers a batch for which no request is waiting, until
+  // kMaxApplyDelay has passed since the last batch or kMaxDeferredEntries have accumulated.
   void maybe_submit(const LogStatus& status, SteadyTime now);
   // Fails the reads and the local writes in the batch.
   void stop();

@@ -461,8 +461,9 @@ void CoreLoop::update_space_levels() {
 }
 
 // Sets the space level by which the WriteForwarder refuses writes. On the leader, that is the level of a
-// majority of the voters (see DiskQuota::majority_level()) if it is critical or worse. In all other cases it
-// is `ample`, and no write is refused for lack of space.
+// majority of the voters (see DiskQuota::majority_level()) if it is critical or worse and some disk is full.
+// In all other cases, such as when voters are merely unreachable, it is `ample`, and no write is refused for
+// lack of space.
 //
 // This function runs on every tick, but the node's status can report full disks between two ticks.
 // release_write_batch() therefore also calls this function before each batch, so that the refusals begin as
@@ -542,7 +543,7 @@ void CoreLoop::send(raft::Message message) {
   [[maybe_unused]] const bool sent = ports_.send(to, std::move(out));
 }
 
-// Passes the timestamps of the entries to the cluster clock here, where they go into the log, and no earlier.
+// Passes the batch's last timestamp to the cluster clock here, where it goes into the log, and no earlier.
 // The timestamp of a refused proposal, or of an entry from a stale leader, never reaches the log, and so must
 // not advance the clock.
 bool CoreLoop::store(raft::StorageBatch& batch) {

@@ -21,7 +21,7 @@ namespace parley::node {
 struct CoreLoopOptions {
   std::vector<ListedNode> cluster_list;  // The `--cluster` list.
   std::vector<std::string> join;         // Addresses of nodes to ask for admission.
-  bool must_join = false;                // If true, this node never bootstraps a cluster.
+  bool must_join = false;                // If true, this node never creates entry 1 itself.
   // This node bootstraps only after each of these nodes has reported an empty log (see BootstrapGuard).
   std::vector<base::NodeId> former_members{};
   chat::AnnounceNode addresses;  // This node's addresses, to be announced in the log.

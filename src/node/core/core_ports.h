@@ -19,7 +19,7 @@ namespace parley::node {
 
 class CorePorts : public SnapshotPorts {
  public:
-  // Sends the queued peer messages. It is called at the end of each loop iteration.
+  // Sends the queued peer messages. It is called once in each loop iteration.
   virtual void flush() = 0;
   [[nodiscard]] virtual bool store(raft::StorageBatch& batch) = 0;
   [[nodiscard]] virtual bool fetch(raft::FetchRequest& request) = 0;

@@ -1,5 +1,6 @@
-// LocalHealth holds the conditions outside Raft that keep this node from leading. The core loop updates it,
-// and the loop's components read it. Used only on the core thread.
+// LocalHealth records whether this node cannot apply entries, and whether it is stopping. Either condition
+// keeps the node from leading. The core loop updates the struct, and the loop's components read it. Used only
+// on the core thread.
 #pragma once
 
 #include <string>

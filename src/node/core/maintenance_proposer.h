@@ -35,8 +35,8 @@ class MaintenanceProposer {
   void tick(const LogStatus& status, bool has_batched_writes, SteadyTime now);
 
  private:
-  // Proposes the most urgent maintenance command that is due, and returns its entry. Returns nullopt if no
-  // command is due, or if the log refuses the command.
+  // Of the maintenance commands that are due, proposes the one with the highest priority, and returns its
+  // entry. Returns nullopt if no command is due, or if the log refuses the command.
   [[nodiscard]] std::optional<EntryId> propose_next(SteadyTime now);
   [[nodiscard]] bool can_raise_format() const;
   [[nodiscard]] bool is_tick_due(SteadyTime now) const;
