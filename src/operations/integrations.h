@@ -63,7 +63,7 @@ class Integrations final : public service::IntegrationsApi {
   [[nodiscard]] service::DeliveryMetrics metrics() const { return monitor_.metrics(); }
   // Asks the leader for the doctor's findings about delivery, because only the leader delivers pushes and
   // webhook calls. Blocks for up to a second. Sets only the response's `findings` field, which holds a single
-  // warning if the leader does not respond.
+  // warning if the leader does not respond, and is empty if this node knows of no leader.
   [[nodiscard]] v1::GetHealthResponse findings();
   // See KeyStore::replace_if_unreadable(). Blocks.
   [[nodiscard]] base::Result<bool> replace_unreadable_keys() { return keys_.replace_if_unreadable(); }

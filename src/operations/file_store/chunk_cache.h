@@ -1,4 +1,4 @@
-// ChunkCache keeps recently used chunks of the file store on this node's disk.
+// ChunkCache keeps recently uploaded or downloaded chunks of the file store on this node's disk.
 //
 // The cache is a ring buffer in one file, in which a new chunk overwrites the oldest ones. The file has no
 // name, so the system frees it when the process ends, and nothing needs to be synced or cleaned up. Every

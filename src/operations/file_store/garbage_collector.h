@@ -1,5 +1,5 @@
 // GarbageCollector deletes the objects in the file store that no file uses (docs/protocol.md, rule 24). One
-// *pass* visits each of the 256 buckets of chunk hashes once, and takes several calls to
+// *pass* visits each of the 256 buckets of chunk hashes once, and may take several calls to
 // delete_unused_objects().
 //
 // A move of the files back to the nodes ends with the phase `emptying`. The nodes then have all chunks, so
@@ -31,8 +31,9 @@ class GarbageCollector {
   void restart_pass() { next_bucket_ = 0; }
   [[nodiscard]] bool has_finished_pass() const { return next_bucket_ == base::kBucketCount; }
 
-  // Deletes the unused objects in the next few buckets of an unfinished pass. Returns false if the deletion
-  // must wait, or if the file storage record has changed since `view` was read.
+  // Continues an unfinished pass: deletes the unused objects in the buckets that one call of
+  // FileCluster::read_range() covers. Returns false if the deletion must wait, or if the file storage record
+  // has changed since `view` was read.
   [[nodiscard]] base::Result<bool> delete_unused_objects(const node::FileStorageView& view);
 
   // delete_unused_objects() asks all members whether they are making a backup. If a member does not respond,

@@ -1,7 +1,7 @@
-// StoreMonitor is a background task on every node that rereads the file storage record and checks that the
-// file store works. It caches the record for threads that must not block. The cached record can be out of
-// date. Callers may use it to decide where to send a request, but never to decide what to delete.
-// Thread-safe.
+// StoreMonitor is a background task on every node. It rereads the file storage record and, while the cluster
+// uses the file store, checks that the store works. It caches the record for threads that must not block. The
+// cached record can be out of date. Callers may use it to decide where to send a request, but never to decide
+// what to delete. Thread-safe.
 #pragma once
 
 #include <chrono>

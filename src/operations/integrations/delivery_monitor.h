@@ -22,7 +22,8 @@ class DeliveryMonitor {
 
   // Counts one finished attempt.
   void count(chat::ReceiverKind kind, delivery::Outcome outcome);
-  // Takes the dispatcher's newest figures, and logs what has changed since the previous call.
+  // Takes the dispatcher's newest figures, and logs each hook that has begun or stopped failing. At most once
+  // a minute, it also logs the numbers of failed pushes and dropped messages.
   void update(delivery::Stats stats, std::int64_t steady_ms);
   // Clears the figures from the last update(), such as the queue lengths. Call it when the dispatcher has
   // been discarded. The totals since the node started keep their values.
