@@ -1,6 +1,6 @@
 // BlobThread runs the blobs::BlobService on its own thread, so that callers do not wait for disk access to
-// blobs. One thread pool writes blobs, and another reads them. All these threads are mostly idle while the
-// chat has no files. Thread-safe.
+// blobs. One thread pool writes blobs, and another reads them for get(). All these threads are mostly idle
+// while the chat has no files. Thread-safe.
 #pragma once
 
 #include <atomic>

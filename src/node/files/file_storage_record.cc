@@ -23,7 +23,7 @@ void read_file_storage_field(std::istream& line, FileStorageRecord& record) {
   std::string name;
   line >> name;
   if (unsigned phase = 0; name == "phase" && line >> phase) {
-    // An unknown phase counts as `on_nodes`, in which nothing is deleted.
+    // An unknown phase counts as `on_nodes`, in which no copy of a file's chunks is deleted.
     record.phase = phase <= std::to_underlying(FilePhase::emptying) ? static_cast<FilePhase>(phase)
                                                                     : FilePhase::on_nodes;
   } else if (name == "folder") {

@@ -22,7 +22,7 @@ void AddressBook::on_hello(const Hello& hello) {
   from_hellos_.push_back({hello.self.id, hello.peer_address, hello.has_cluster_id()});
   if (from_hellos_.size() > kMaxHelloAddresses) {
     // Evict the oldest peer that is not in the `--cluster` list, so that Hellos with made-up ids cannot push
-    // out a peer that is in the list. An evicted peer that really exists will send another Hello.
+    // out a peer that is in the list. An evicted peer is recorded again at its next Hello.
     const auto oldest = std::ranges::find_if(
         from_hellos_, [this](const HelloAddress& known) { return !is_listed(known.id); });
     from_hellos_.erase(oldest == from_hellos_.end() ? from_hellos_.begin() : oldest);

@@ -71,7 +71,7 @@ class Bootstrapper {
   void requeue_offer(const raft::Member& peer);
 
   // Returns a message for the operator that says what this node is waiting for or why a peer rejects it. The
-  // message is empty if there is no problem.
+  // message is empty once entry 1 is stored, or if this node can bootstrap a cluster of one.
   [[nodiscard]] std::string problem() const;
   // Returns a message that says which peer rejects this node and why, or an empty string if none does.
   [[nodiscard]] std::string rejection_message() const;
