@@ -35,9 +35,9 @@ class Certificates {
 };
 
 // Checks the certificates for `parleyd check-config`. Returns an error if the node would fail to start, or if
-// clients would reject its certificate. Otherwise returns a list of warnings. If root runs the check on
-// another user's data folder, the process switches to that user permanently. The node normally runs as that
-// user, so this tests whether the node can read the certificate files.
+// clients would reject its certificate. Otherwise returns a list of warnings. If root runs the check with
+// --tls on another user's data folder, the process switches to that user permanently. The node normally runs
+// as that user, so this tests whether the node can read the certificate files.
 [[nodiscard]] std::expected<std::vector<std::string>, std::string> check_certificates(const Options& options);
 
 }  // namespace parley::parleyd

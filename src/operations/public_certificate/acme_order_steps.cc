@@ -16,7 +16,7 @@ namespace {
 // The time limit for a stalled order. It applies in three places:
 // - An order that has not been finalized is abandoned after this long without progress (poll_later()).
 // - An order that may have been finalized is dropped if it is older than this and the ACME server refuses to
-//   return the order or its certificate (handle_unfetchable_order(), download_certificate()).
+//   return the order or a usable certificate (handle_unfetchable_order(), download_certificate()).
 // - Polls of an order's status are at most this far apart.
 constexpr std::int64_t kOrderTimeout_s = 3'600;
 
@@ -249,7 +249,7 @@ void download_certificate(StepContext& context, const acme::Order& order) {
             : chain.error();
   // The download failed or the certificate is unusable. Retry later, except in two cases:
   // - The certificate's key is not stored, as after a restore of an older backup. No download can help.
-  // - The server responds but does not deliver a usable certificate, and the order is over an hour old.
+  // - The server refuses the download or sends an unusable certificate, and the order is over an hour old.
   const bool has_server_answered = chain || error.is_refusal() || error.http_status == 404;
   if (credential.key_pem.empty() || (has_server_answered && order_age_s(context) > kOrderTimeout_s)) {
     record_issuance(context.state.history, context.situation.now_unix_s);

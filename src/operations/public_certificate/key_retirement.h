@@ -6,7 +6,8 @@
 
 namespace parley::operations::public_certificate {
 
-// Stops using the current ACME account, and marks it for deactivation at the ACME server.
+// Stops using the current ACME account, drops its order, and marks the account for deactivation at the ACME
+// server.
 void retire_account(StepContext& context);
 // Call this before replacing the current certificate. If the current ACME server issued that certificate, the
 // function saves the certificate and its key in State::former. The key may be exposed already, or a later CA

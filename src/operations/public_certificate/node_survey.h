@@ -17,7 +17,7 @@ struct NodeSurvey {
   std::map<base::NodeId, NodeReport> reports;
   std::vector<base::NodeId> not_configured;  // These members do not use ACME for this domain.
   std::vector<base::NodeId> silent;          // These members did not respond, or failed to make a report.
-  bool is_healthy_node_silent = false;       // True if a silent member still takes part in consensus.
+  bool is_healthy_node_silent = false;       // True if a silent member is still in contact with this node.
 
   // Returns true if every responding member that uses ACME for this domain has installed the certificate and
   // challenge from `version` of the State record, or from a later version. Returns false if

@@ -56,7 +56,7 @@ struct StoredCertificate {
   bool operator==(const StoredCertificate&) const = default;
 };
 
-// The failures since the last certificate was obtained.
+// The failures since the last certificate was obtained. A failed validation resets `failed_requests`.
 struct Backoff {
   std::uint32_t failed_requests = 0;
   std::uint32_t failed_validations = 0;
