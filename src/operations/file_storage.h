@@ -44,8 +44,8 @@ class FileStorage final : private node::ExternalStore {
   // Waits for the threads. Call it after stopping the ClusterAccess.
   void stop();
 
-  // Returns no findings if neither the cluster nor this node uses a file store. Blocks, and waits up to 2
-  // seconds for the other members' reports.
+  // Returns no findings unless a file store is in use, is inherited from another cluster, or is named in a
+  // member's settings. Blocks, and waits up to 2 seconds for the other members' reports.
   [[nodiscard]] std::vector<health::Finding> findings();
   [[nodiscard]] service::OperationsMetrics::FileStore metrics() const;
 

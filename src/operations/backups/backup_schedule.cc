@@ -63,8 +63,8 @@ std::int64_t next_attempt_unix_s(const BackupRecord& record, std::int64_t interv
     delay_s = std::min(
         {kFirstRetryDelay_s << std::min(record.failures - 1, 10U), kLongestRetryDelay_s, interval_s});
   }
-  // The backup is due at once if there was none before, or if the recorded time is in the future. Such a time
-  // was written while the clocks were wrong, and must not suspend the backups.
+  // The backup is due at once if there was none before, or if the recorded time is more than a minute in the
+  // future. Such a time was written while the clocks were wrong, and must not suspend the backups.
   return from_unix_s == 0 || from_unix_s > now_unix_s + kToleratedClockStep_s ? now_unix_s
                                                                               : from_unix_s + delay_s;
 }
@@ -86,8 +86,8 @@ std::int64_t claim_delay_s(const BackupRecord& record, const node::NodeStatus& s
   } else if (!record.places.empty() && record.places.front().place.node != status.self) {
     steps += 1;
   } else if (record.places.empty() && status.is_leader) {
-    // The leader is the busiest node, so it waits 2 seconds longer to let a follower take the backup lease
-    // first.
+    // No node has made a good backup yet. The leader is the busiest node, so it waits 2 seconds longer to let
+    // a follower take the backup lease first.
     return (steps * step_s) + 2;
   }
   return steps * step_s;

@@ -26,9 +26,9 @@ void adopt_record(BackupRecord& record, const base::ClusterId& cluster_id);
 
 // Returns how long this node waits before it claims a due backup. The node with the shortest delay claims the
 // backup first, so the delays put the nodes in this order:
-// - First comes the node at which the operator requested the backup, or else the node that made the last one.
-//   If each node backs up to its own disk, successive backups thus go to the same repository, and can be
-//   incremental.
+// - First comes the node at which the operator requested the backup, or else the node that made the last good
+//   backup. If each node backs up to its own disk, successive backups thus go to the same repository, and can
+//   be incremental.
 // - A node that lacks blobs, or whose own backup attempt has failed since the last good backup, moves back in
 //   this order, unless the operator requested the backup at that node.
 [[nodiscard]] std::int64_t claim_delay_s(const BackupRecord& record, const node::NodeStatus& status,

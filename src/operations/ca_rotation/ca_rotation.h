@@ -2,8 +2,8 @@
 //
 // start() creates the new CA and offers it, including its private key, to every member (see ca_offer.h). Only
 // when all members have stored the offer does start() write the rotation record, a cluster record that holds
-// the rotation's progress. The new CA's key is never sent again, so a machine that later uses the old CA's
-// key to impersonate a member cannot obtain the new key.
+// the rotation's progress. The rotation never sends the new CA's key again, so a machine that later uses the
+// old CA's key to impersonate a member cannot obtain the new key.
 //
 // The rotation then has three phases: the nodes trust the new CA, switch to it, and stop trusting the old CA.
 // Each node's task performs the phase that the record names, and adds the node to the record. The leader
