@@ -197,7 +197,7 @@ void MembershipRecorder::update(const node::NodeStatus& status, std::chrono::ste
 }
 
 // Updates all existing copies of the record that are writable, so that they do not go stale. If no copy can
-// be updated, creates one at the first writable path. Returns false if nothing was written.
+// be updated, tries to create one. Returns false if nothing was written.
 bool MembershipRecorder::store() const {
   const auto write = [this](const std::string& path) {
     return base::write_membership_record(path, record_).has_value();

@@ -26,7 +26,7 @@ class MembershipRecorder {
   // guard does not make the node wait.
   [[nodiscard]] bool log_reason_for_waiting() const;
   // Rewrites the record if the members or their addresses have changed. If that fails, later calls retry
-  // the write every 10 seconds.
+  // the write every 10 seconds. Does nothing until this node has caught up with a leader.
   void update(const node::NodeStatus& status,
               std::chrono::steady_clock::time_point now = std::chrono::steady_clock::now());
 

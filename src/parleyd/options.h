@@ -97,11 +97,12 @@ struct Options {
 [[nodiscard]] std::vector<base::Address> exposed_addresses(const Options& options);
 
 // Returns a message if this node's entry in --cluster names its client or HTTP port instead of its peer port.
-// Returns nullopt otherwise.
+// Returns nullopt otherwise, or if --advertise-peer differs from that entry.
 [[nodiscard]] std::optional<std::string> find_wrong_port_in_cluster(const Options& options);
 
 // Returns a warning if this node's --peer port differs from the port of its entry in --cluster, or else
-// nullopt. Different ports work only with port forwarding.
+// nullopt. Different ports work only with port forwarding. The check is skipped if the list has no other
+// node, or if --advertise-peer differs from the entry.
 [[nodiscard]] std::optional<std::string> find_peer_port_mismatch(const Options& options);
 
 // Returns a warning if --cluster mixes loopback and other addresses, because other machines cannot reach a

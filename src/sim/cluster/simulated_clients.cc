@@ -96,9 +96,9 @@ void SimulatedClients::begin(Client& client) {
   attempt(client);
 }
 
-// Returns a random command that changes a room, a message, a profile or a file, creates an invitation link,
-// or records a failed login. The state machine refuses many of these commands. That is fine: comparing events
-// and state hashes shows whether all nodes decide alike.
+// Returns a random command that creates or changes a room, a message, a profile or a file, creates an
+// invitation link, or records a failed login. The state machine refuses many of these commands. That is fine:
+// comparing events and state hashes shows whether all nodes decide alike.
 chat::Command SimulatedClients::draw_extra_command(Client& client) {
   const chat::RequestKey request = new_request();
   const chat::Principal self{client.account, client.session};

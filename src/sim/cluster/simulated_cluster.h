@@ -1,5 +1,6 @@
-// SimulatedCluster owns the parts of one simulation: the scheduler, the network, the nodes, the clients and
-// the checkers. It injects no faults; the scenarios and the nemesis do that. Not thread-safe.
+// SimulatedCluster owns the parts that every simulation has: the scheduler, the network, the nodes,
+// SimulatedClients, and the history, log and consensus checkers. It injects no faults; the scenarios and the
+// nemesis do that. Not thread-safe.
 #pragma once
 
 #include <chrono>
