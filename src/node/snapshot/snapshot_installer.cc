@@ -27,8 +27,9 @@ void SnapshotInstaller::tick(bool is_bootstrapped, bool may_compact, bool can_le
   receiver_.tick(now);
   try_install_replacement();
   const auto leader = log_.core().leader();
-  // Request a snapshot from the leader if the state is unusable. This is necessary even if the log has never
-  // been compacted, because replaying the log can rebuild a missing state but cannot replace an existing one.
+  // Request a snapshot from the leader if the log cannot repair the state. That can happen even if the log
+  // has never been compacted, because replaying the log can rebuild a missing state but cannot replace an
+  // existing one.
   //
   // Only a compaction point can record the name of the new state file. A log that has never been compacted
   // has no compaction point, so installing the snapshot must compact that log up to entry 1. The Raft core

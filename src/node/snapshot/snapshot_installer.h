@@ -29,7 +29,8 @@ class SnapshotInstaller {
   SnapshotInstaller(RaftLog& log, SnapshotPorts& ports, const ApplyProgress& progress,
                     std::string state_file);
 
-  // Requests a snapshot if the state is unusable, and advances a running download.
+  // Requests a snapshot if the state is unusable and the log cannot repair it. Also advances a running
+  // download.
   // - `may_compact` is true if all members are known or assumed to run a release that supports compaction.
   //   install_snapshot() uses this value later, because installing a snapshot compacts the log.
   // - `can_leader_send` is true if the leader's release can send snapshots. If it is false, this method
@@ -52,8 +53,8 @@ class SnapshotInstaller {
   // Deletes an abandoned download, and submits the clean-up jobs that did not fit into the job queue.
   void delete_leftover_files(SteadyTime now);
   // Installs a received and verified snapshot, or deletes it if it is not needed. Returns true if the
-  // snapshot was ahead of this node's committed entries, so that the log now begins after the snapshot. In
-  // that case the snapshot includes all committed entries that are still waiting to be applied.
+  // snapshot was installed through Raft, so that the log now begins after the snapshot. In that case the
+  // snapshot includes all committed entries that are still waiting to be applied.
   [[nodiscard]] bool install_snapshot(const SnapshotFinalized& finalized);
 
   // Returns the name of the current state file, as the log records it.

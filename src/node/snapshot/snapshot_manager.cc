@@ -8,8 +8,8 @@ namespace parley::node {
 namespace {
 
 constexpr std::chrono::milliseconds kCompactionInterval{1000};
-// Purge rounds make old log entries expire. If a member still needs those entries, the log keeps them for a
-// grace period, which is the purge interval divided by this number.
+// Purge rounds make old log entries expire. If a reachable member still needs those entries, the log keeps
+// them for a grace period, which is the purge interval divided by this number.
 constexpr int kGracePeriodDivisor = 4;
 
 }  // namespace

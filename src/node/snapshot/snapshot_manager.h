@@ -2,8 +2,8 @@
 // (docs/protocol.md, rules 7 and 8).
 //
 // The manager compacts old entries once their effects are synced to the state file, but not while the
-// SnapshotInstaller is switching to a new state. The manager also sends snapshots to peers on request. A peer
-// requests a snapshot if it needs entries that have been compacted, or if its own state is unusable.
+// SnapshotInstaller is installing a snapshot. The manager also sends snapshots to peers on request. A peer
+// requests a snapshot if it needs entries that have been compacted, or if its log cannot repair its state.
 //
 // Passive. Used only on the core thread.
 #pragma once

@@ -204,7 +204,7 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wa
 
 // Opens the state, and sets either `folder.state` or `folder.state_error`. An unusable state does not prevent
 // the start, because the node can still store entries, vote and forward calls (rule 16). A state of another
-// cluster is moved aside, and a new state is rebuilt from the log.
+// cluster is moved aside, and an empty state takes its place.
 void open_state(DataFolder& folder, wal::FileSystem& files, const std::string& path,
                 const std::string& state_file) {
   auto opened = open_state_of_this_log(files, path, state_file, folder);

@@ -15,7 +15,7 @@ bool must_start_new_write(const raft::StorageBatch& batch) { return batch.instal
 wal::DiskResult<std::optional<std::uint64_t>> LogWriteQueue::run(std::vector<LogJob> jobs) {
   for (LogJob& job : jobs) {
     if (auto* positions = std::get_if<std::vector<raft::DurablePosition>>(&job)) {
-      log_.set_peer_positions(std::move(*positions));  // The log writes them with the next batch or seal.
+      log_.set_peer_positions(std::move(*positions));  // Written with the next entries or seal.
     } else {
       jobs_.push_back(std::move(job));
     }

@@ -1,6 +1,6 @@
 // LogWriteQueue executes writes to the log in the order in which they were queued. Consecutive batches share
 // one write and one sync (group commit). The other queued jobs compact the log or start a new segment. The
-// members' durable positions bypass the queue: the log writes them with its next batch or seal.
+// members' durable positions bypass the queue: the log writes them with its next entries or seal.
 //
 // If a batch or a compaction fails for lack of disk space, memory or file descriptors, it blocks the queue
 // until a retry succeeds. Compaction overtakes blocked jobs, because it frees space.

@@ -46,7 +46,7 @@ inline constexpr const char* kQuarantinedFile = "state.db.given-up";
 [[nodiscard]] bool is_state_file(const std::string& file);
 // Like is_state_file(), but also true for a state's companion files, such as SQLite's WAL.
 [[nodiscard]] bool is_state_or_companion_file(const std::string& file);
-// Returns true if `file` is one of these:
+// Returns true if `file` is one of these, or a companion file of one of them:
 // - a copy of the state that was made for a snapshot or a backup;
 // - a partly received snapshot;
 // - a state file other than `live_state`.
