@@ -27,8 +27,8 @@ class RequestIntake {
   // Reads the applied state for the node's own use. Such a read needs no permit.
   void read_applied(ReadCallback done);
   void call_leader(CallToLeader call, ApiCallback done);
-  // Queues a peer's messages for the core loop, or drops them all if too few permits are free. The peer
-  // protocol tolerates lost messages.
+  // Queues a peer's messages for the core loop, or drops them all if no permit is free. The peer protocol
+  // tolerates lost messages.
   void deliver_messages(const raft::Member& from, std::vector<PeerMessage> messages);
 
   // From now on, a request that cannot be queued fails as "shutting down" instead of "overloaded". Returns

@@ -44,8 +44,8 @@ class RollbackDetector {
   // Adds the known positions to an outgoing message, if its type carries them. Returns false if this
   // node's log was rolled back, in which case the message must not be sent.
   [[nodiscard]] bool prepare_outgoing(RaftMessage& message);
-  // Returns a message with all known positions. On each new link to a peer that supports the current peer
-  // protocol, this must be the first message after the Hello.
+  // Returns a message with all known positions. The core loop sends this message on each new link to a peer
+  // that supports the current peer protocol.
   [[nodiscard]] PeerGossip positions_message() const { return {all_positions()}; }
   void on_message(const PeerGossip& gossip);
   // The result of checking an incoming message before Raft sees it. `may_pass` is false if this node's log

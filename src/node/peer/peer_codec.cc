@@ -61,8 +61,8 @@ void put(const raft::CompactionPoint& point, wire::SnapshotOffer& out) {
   out.set_founding(raft::encode(point.founding));
 }
 
-// The longest address that a peer message may contain. Addresses are validated because any node that connects
-// can supply one, and it is stored and logged as is.
+// The longest node address that a peer message may contain. Addresses are validated because any node that
+// connects can supply one, and it is stored and logged as is.
 constexpr std::size_t kMaxAddressBytes = 300;
 constexpr int kMaxListedNodes = 16;
 

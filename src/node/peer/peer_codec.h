@@ -1,5 +1,5 @@
 // Encodes PeerMessages into frames (parley.internal.v1.PeerFrame) and decodes them. One frame holds many
-// messages. The transport treats frames as opaque bytes.
+// messages.
 #pragma once
 
 #include <cstddef>

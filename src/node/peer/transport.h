@@ -87,11 +87,11 @@ class Transport {
   // Sets the peers to dial. A working link stays open as long as its peer is in the list, even if the peer's
   // addresses have changed. Links to all other peers are closed. An entry for this node itself is ignored.
   virtual void set_peers(std::vector<PeerAddresses> peers) = 0;
-  // Queues a message, which is lost if the link goes down. The message is sent by the next flush() at the
-  // latest. Returns false, and drops the message, if there is no link to the peer or the link's queue has
-  // reached its limit of messages or bytes.
+  // Queues a message, which is lost if the link goes down. Call flush() afterwards, or the message may stay
+  // in the queue. Returns false, and drops the message, if there is no link to the peer or the message would
+  // exceed a limit of the link's queue.
   [[nodiscard]] virtual bool send(base::NodeId to, PeerMessage message) = 0;
-  // Sends the queued messages together.
+  // Starts sending the queued messages together.
   virtual void flush() = 0;
 };
 

@@ -1,10 +1,10 @@
 // CallForwarder forwards API calls to the leader: admin operations, and calls that this node cannot answer
-// because its state is unusable (docs/protocol.md, rule 16). If the leader did not receive or did not execute
-// a call, this class retries the call until the call's deadline. The call fails earlier if this node has been
-// without a leader for CallLimits::no_leader_timeout. On the leader, this class decides whether to serve the
-// calls that other nodes forward.
+// because its state is unusable (docs/protocol.md, rule 16). If a call cannot be sent, or the reply is
+// CallFailure::not_served, this class retries the call until the call's deadline. The call fails earlier if
+// this node has been without a leader for CallLimits::no_leader_timeout. On the leader, this class decides
+// whether to serve the calls that other nodes forward.
 //
-// If a reply is lost, the leader may have executed the call. In that case only idempotent calls are retried:
+// If no reply arrives, the leader may have executed the call. In that case only idempotent calls are retried:
 // reads, and writes with a request id. Other writes fail with an unknown outcome. Admin operations never
 // count as idempotent. As in WriteForwarder, the outcome is also unknown if the retry of a write is refused
 // before it reaches the log, because the first attempt may have taken effect.

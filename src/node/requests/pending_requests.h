@@ -1,7 +1,7 @@
 // Defines the requests that are in progress inside a node: writes, reads, forwarded calls and admin
-// operations. It also defines the permits that limit their number (P6). A client's request holds its permit
-// until the request is destroyed. A request is moved from one stage of processing to the next, and is never
-// shared between threads.
+// operations. It also defines the permits that limit the number of writes, reads and calls (P6). A request
+// that has a permit holds it until the request is destroyed. A request is moved from one stage of processing
+// to the next, and is never shared between threads.
 #pragma once
 
 #include <atomic>

@@ -75,8 +75,8 @@ class WriteForwarder {
   // Pairs each committed entry with the writer that is waiting for its result, if there is one.
   [[nodiscard]] std::vector<ApplyItem> attach_writers(std::vector<raft::Entry> committed);
   void tick(SteadyTime now);
-  // Fails the pending writes of this node's own clients. A node that forwarded a write gets a reply that
-  // makes it retry.
+  // Fails the pending writes of this node's own clients. For each unfinished write that another node has
+  // forwarded, tries to send a reply that makes that node retry.
   void stop();
 
   // Returns true if the forwarder holds no client write, whether local or forwarded by another node.
