@@ -252,8 +252,8 @@ bool Nemesis::crash_during_disk_work() {
   return arm_crash(target, rng_.pick(works));
 }
 
-// Makes a node crash while it receives or installs a snapshot. The crash is armed on all nodes, because any
-// of them may be the next to receive a snapshot.
+// Makes a node crash while it works on a snapshot file (as the sender or the receiver) or installs a
+// snapshot. The crash is armed on all nodes, because any of them may take part in the next transfer.
 bool Nemesis::crash_during_snapshot() {
   const DiskWork work = rng_.coin() ? DiskWork::receives_snapshot : DiskWork::installs_snapshot;
   for (const auto& node : nodes_) {

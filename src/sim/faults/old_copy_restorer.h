@@ -1,7 +1,7 @@
 // OldCopyRestorer injects the fault that tests rollback detection (docs/protocol.md, rule 14). It copies a
 // node's data folder and later restores the outdated copy, as an operator might after a disk failure. If
-// possible, it picks the worst moment: while all nodes that have the newer entries are down. Part of the
-// Nemesis. Not thread-safe.
+// possible, it creates the worst case, by cutting the power of all nodes that have the newest entries just
+// before the restore. Part of the Nemesis. Not thread-safe.
 #pragma once
 
 #include <memory>

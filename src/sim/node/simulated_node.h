@@ -77,14 +77,14 @@ class SimulatedNode {
   // Begins a graceful shutdown, as SIGTERM does. A leader hands over its leadership.
   void prepare_stop();
 
-  // These methods correspond to those of node::ChatNode. `done` is never called if the node is down or
-  // crashes first.
+  // These methods correspond to those of node::ChatNode and node::BlobAccess. `done` is never called if the
+  // node is down or crashes first.
   void write(const chat::Command& command, Duration timeout, node::WriteCallback done);
   void read(Duration timeout, node::ReadCallback done);
   void change_cluster(const node::AdminOperation& operation, Duration timeout, node::AdminCallback done);
   void put_blob(const blobs::Blob& blob, Duration timeout, blobs::PutDone done);
   void survey_blobs(Duration timeout, blobs::SurveyDone done);
-  // `observer` is called each time that a process of this node publishes its status.
+  // `observer` is called whenever a process of this node publishes its status, except for the first time.
   using StatusObserver = std::function<void(const SimulatedNode&)>;
   void observe_status(StatusObserver observer) { status_observer_ = std::move(observer); }
 

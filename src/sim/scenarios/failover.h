@@ -72,7 +72,8 @@ enum class HungNodes : std::uint8_t { leader, all };
 struct ApplyHangResult {
   // The time from the start of the hang until the original leader stopped leading, or nullopt if it did not.
   std::optional<Duration> resigned_after;
-  bool served_clients_during_hang = false;  // Whether every client made progress after the leader resigned.
+  // Whether every client made progress between the leader's resignation and the end of the hang.
+  bool served_clients_during_hang = false;
   bool has_recovered = false;  // Whether every node was ready and every client made progress after the hang.
 };
 // Hangs the apply thread of the leader or of all nodes for `duration`. The logs keep working (rule 16).

@@ -326,7 +326,7 @@ void RandomFaultRun::run_recovery_phases() {
   require_progress("the cluster made no progress after all faults were healed");
   if (features_.uploads_files && features_.changes_members && options_.nodes >= 3) {
     nemesis_.cancel_pending_crashes();
-    // Stop the chat clients and leave only the uploader running, which halves the time that this phase takes.
+    // Stop the chat clients, which halves the time that this phase takes. The uploader keeps running.
     cluster_.clients->stop();
     run_planned_maintenance(cluster_, operator_, files_, cluster_.rng.fork());
   }

@@ -3,8 +3,8 @@
 //   1. The nemesis injects faults. No progress is required, but no checker may find a violation.
 //   2. A majority is healed and the other nodes are cut off in one or both directions. Every client must make
 //      progress. Seeds that change the membership skip this phase.
-//   3. All nodes are healed. They must reach the same state, with every acknowledged message and file. Some
-//      seeds run planned maintenance first (planned_maintenance.h).
+//   3. All nodes are healed. The members must reach the same state, with every acknowledged message and file.
+//      Some seeds run planned maintenance first (planned_maintenance.h).
 //
 // A run executes entirely on the calling thread.
 #pragma once

@@ -17,8 +17,8 @@ struct SeedFeatures {
   // The size of the cluster, unless the caller chooses a size.
   std::uint32_t default_node_count = 3;
 
-  // The nemesis adds and removes nodes. Only some seeds enable this, because runs with a fixed membership
-  // find different bugs.
+  // The nemesis may add nodes, remove nodes and transfer leadership. Only some seeds enable this, because
+  // runs with a fixed membership find different bugs.
   bool changes_members = false;
 
   // New nodes stay learners for longer. Several can then be promoted at once, which requires a joint
