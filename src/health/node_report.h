@@ -43,8 +43,9 @@ struct NodeReport {
   std::string ca_fingerprint_hex{};
   bool uses_acme = false;
   bool accepts_plaintext = false;  // The node accepts connections without TLS from other machines.
-  // The paths of copies of old data that the node never purges, and of other clusters' marker files in its
-  // blobs folder. The paths are relative to the node's data folder.
+  // Copies of old data that the node never purges, as paths relative to its data folder. The list also
+  // includes any marker file of another cluster in the blobs folder, because such a file keeps the node from
+  // deleting blobs.
   std::vector<std::string> set_aside_copies{};
   // The node's own id, and the ids of the members that the node knows. Only probe_node() fills these in.
   std::optional<std::uint32_t> node_id{};

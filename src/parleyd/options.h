@@ -97,7 +97,7 @@ struct Options {
 [[nodiscard]] std::vector<base::Address> exposed_addresses(const Options& options);
 
 // Returns a message if this node's entry in --cluster names its client or HTTP port instead of its peer port.
-// Returns nullopt otherwise, or if --advertise-peer differs from that entry.
+// Returns nullopt otherwise. The check is skipped if --advertise-peer differs from that entry.
 [[nodiscard]] std::optional<std::string> find_wrong_port_in_cluster(const Options& options);
 
 // Returns a warning if this node's --peer port differs from the port of its entry in --cluster, or else

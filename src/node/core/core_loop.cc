@@ -543,7 +543,7 @@ void CoreLoop::send(raft::Message message) {
   [[maybe_unused]] const bool sent = ports_.send(to, std::move(out));
 }
 
-// Passes the batch's last timestamp to the cluster clock here, where it goes into the log, and no earlier.
+// Passes the batch's last timestamp to the cluster clock when the batch goes into the log, and no earlier.
 // The timestamp of a refused proposal, or of an entry from a stale leader, never reaches the log, and so must
 // not advance the clock.
 bool CoreLoop::store(raft::StorageBatch& batch) {

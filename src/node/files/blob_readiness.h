@@ -1,6 +1,6 @@
 // BlobReadiness decides when a node must catch up with blobs (docs/protocol.md, rule 22): after it starts,
-// after an absence of more than kMaxAbsence, and after it becomes a voter. It connects the core loop, which
-// sees those events, with the blob thread, which does the work. Thread-safe.
+// after it was out of contact with the leader for more than kMaxAbsence, and after it becomes a voter. It
+// connects the core loop, which sees those events, with the blob thread, which does the work. Thread-safe.
 #pragma once
 
 #include <chrono>

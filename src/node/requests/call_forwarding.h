@@ -4,10 +4,10 @@
 // this node has been without a leader for CallLimits::no_leader_timeout. On the leader, this class decides
 // whether to serve the calls that other nodes forward.
 //
-// If no reply arrives, the leader may have executed the call. In that case only idempotent calls are retried:
-// reads, and writes with a request id. Other writes fail with an unknown outcome. Admin operations never
-// count as idempotent. As in WriteForwarder, the outcome is also unknown if the retry of a write is refused
-// before it reaches the log, because the first attempt may have taken effect.
+// If no reply arrives, or the reply is CallFailure::lost, the leader may have executed the call. In that case
+// only idempotent calls are retried: reads, and writes with a request id. Other writes fail with an unknown
+// outcome. Admin operations never count as idempotent. As in WriteForwarder, the outcome is also unknown if
+// the retry of a write is refused before it reaches the log, because the first attempt may have taken effect.
 //
 // Passive. Used only on the core thread.
 #pragma once

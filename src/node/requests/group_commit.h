@@ -4,9 +4,10 @@
 //
 // Writes wait until the previous batch has finished, but never longer than kMaxBatchDelay. If there are many
 // writers (clients that write concurrently), the leader also waits until almost half of them have a write
-// waiting, counting at most kWriterEstimateCap writers. The writers then form two groups that alternate:
-// while the batch of one group is being replicated, the other group receives its results and sends its next
-// writes. While the estimated number of writers is small, the leader does not wait for further writes.
+// waiting. The writers then form two groups that alternate: while the batch of one group is being replicated,
+// the other group receives its results and sends its next writes. The leader counts at most
+// kWriterEstimateCap writers. While the estimated number of writers is small, the leader does not wait for
+// further writes.
 //
 // The leader estimates the number of writers by letting one batch wait for an unusually large number of
 // writes, for at most kMaxBatchDelay. The size of that batch becomes the estimate. The leader also lowers the

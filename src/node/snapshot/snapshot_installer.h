@@ -52,9 +52,9 @@ class SnapshotInstaller {
   void on_receive_failed(SteadyTime now) { receiver_.on_failed(now); }
   // Deletes an abandoned download, and submits the clean-up jobs that did not fit into the job queue.
   void delete_leftover_files(SteadyTime now);
-  // Installs a received and verified snapshot, or deletes it if it is not needed. Returns true if the
-  // snapshot was installed through Raft, so that the log now begins after the snapshot. In that case the
-  // snapshot includes all committed entries that are still waiting to be applied.
+  // Installs a received and verified snapshot, or deletes it if it is not needed. Returns true if the Raft
+  // core accepted the snapshot, so that the log now begins after the snapshot. In that case the snapshot
+  // includes all committed entries that are still waiting to be applied.
   [[nodiscard]] bool install_snapshot(const SnapshotFinalized& finalized);
 
   // Returns the name of the current state file, as the log records it.

@@ -19,9 +19,9 @@ namespace parley::node {
 
 // Departures records the position at which each account last left, or was removed from, each room.
 //
-// With it, a replay from the ring filters by room membership as a replay from the state does. The state
-// replays a room's events only to the present members, from the position at which each joined. An event in
-// the ring is instead addressed to the room's members at the time of the event. So a replay from the ring
+// These positions let a replay from the ring follow the same membership rule as a replay from the state. The
+// state replays a room's events only to the present members, from the position at which each joined. An event
+// in the ring is instead addressed to the room's members at the time of the event. So a replay from the ring
 // must hide a room's events from before the account's last departure.
 class Departures {
  public:

@@ -41,7 +41,7 @@ class NodeReports {
   // recognize such members, this method also reads the /metrics and /readyz of each member that does not
   // answer. It does so only if `status.writable` is false, for example because the cluster has no leader.
   //
-  // In both cases, /metrics and /readyz are not read if NodeAddresses::hides_client_port() is true.
+  // A member's /metrics and /readyz are never read if NodeAddresses::hides_client_port() is true.
   [[nodiscard]] std::vector<health::NodeObservation> collect(const node::NodeStatus& status) const;
 
  private:
