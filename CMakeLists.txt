@@ -99,7 +99,7 @@ if(BUILD_TESTING)
   parley_add_folders(bench/CMakeLists.txt)
   # By default, tests are not optimized. They mostly wait, and optimizing them took a third of the build time.
   add_compile_options(-O0)
-  # Without a sanitizer, nothing prints a test's stack, so its line tables would only slow down compiling and linking.
+  # In the release build, nothing prints a test's stack, so line tables would only slow down compiling and linking.
   if(CMAKE_CXX_FLAGS_PARLEY MATCHES "-O2")
     add_compile_options(-g0)
   endif()

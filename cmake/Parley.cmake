@@ -6,7 +6,8 @@
 #   parley_python_suite(login_suite.py DEPENDS parley parleyd TIMEOUT 300 [IMPORTS_FROM operating])
 #
 # DEPENDS may name any target: parley_*, fmt::fmt, SQLiteCpp, PkgConfig::sodium, PkgConfig::readline ...
-# A test has the label unit (the default), sim, process or long. Its folder's name, such as raft, is a further label.
+# A test has the label unit (the default), sim or process. Its folder's name, such as raft, is a further label.
+# The additional label long marks a process suite that has cases whose full names begin with "Long".
 # The additional label slow keeps a unit or sim test out of plain `./dev test`.
 # The target tests_<label> builds all tests with that label.
 
@@ -161,8 +162,8 @@ function(parley_register_test name)
 endfunction()
 
 # Registers a Python file as a process suite, which is named after the file. DEPENDS lists the targets that the suite
-# needs. IMPORTS_FROM lists the folders in tests/ whose modules the suite imports, apart from its own folder. The path
-# of Python is fixed, because only Debian's own Python finds Debian's modules.
+# needs. IMPORTS_FROM lists the folders in tests/ whose modules the suite imports, apart from its own folder. The suite
+# runs with /usr/bin/python3, because only Debian's own Python finds Debian's modules.
 function(parley_python_suite file)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "DEPENDS;IMPORTS_FROM")
   cmake_path(GET file STEM name)

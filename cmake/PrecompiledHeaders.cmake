@@ -1,5 +1,5 @@
-# Precompiles the headers in cmake/precompiled, and assigns one of them to each target. Include this file after all
-# targets are defined.
+# Precompiles the headers in cmake/precompiled, and assigns them to targets by the rules below. Include this file after
+# all targets are defined.
 #
 # CMake's target_precompile_headers is not used, because its files contain absolute paths and modification times, so
 # clones could not share the compiler cache. Here, clones share the object files:

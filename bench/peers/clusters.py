@@ -53,7 +53,7 @@ class Cluster:
         return ticks
 
     def wait_until_idle(self) -> float:
-        """Waits until the nodes have finished their background work, and returns its CPU time in seconds."""
+        """Waits until the nodes have finished their background work, and returns that work's CPU time in seconds."""
         deadline = time.monotonic() + IDLE_TIMEOUT_S
         busy_since = time.monotonic()
         work_s = 0.0

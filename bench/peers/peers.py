@@ -16,9 +16,10 @@ The loads "read" and "read-spread" are linearizable reads of 20 such values: Par
 messages, and etcd reads a range of keys. If the matching load of writes ("leader" or "spread") runs too, the output
 also has each system's ratio of reads to writes.
 
-Each load runs with two gRPC clients, and Parley and etcd always get the same one. The "lean" client is built directly
-on libnghttp2, and leaves most of the CPU time to the nodes. The "stock" client is gRPC's own for C++. In the JSON,
-"loads_by_grpc_client" has the figures for each client, and "loads" repeats those for the first.
+Each load is measured separately with two implementations of the gRPC client. In each comparison, Parley and etcd use
+the same one. The "lean" client is built directly on libnghttp2, and leaves most of the CPU time to the nodes. The
+"stock" client is gRPC's own for C++. In the JSON, "loads_by_grpc_client" has the figures for each implementation, and
+"loads" repeats those for the first.
 
 To compare two builds of Parley, name both. The ratio is that of the later build to the first:
 
