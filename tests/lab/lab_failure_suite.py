@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Sends requests that depend on each other, while up to two of three servers are killed and restarted.
+"""Sends requests that depend on each other, while the three servers of a cluster are killed and restarted.
 
 Where a design cannot pass a step, the test asserts what the design does instead. docs/lab/classroom.md explains those
 steps.

@@ -56,7 +56,7 @@ def is_clean(build: Path, files: list[Path], flags: tuple[str, ...]) -> bool:
 
 
 def check_batch(build: Path, cache: ClangTidyCache, files: list[Path], flags: tuple[str, ...]) -> bool:
-    """Checks the files that have not passed before, and records them if they all pass. Returns whether they did."""
+    """Checks the files that have not passed before. If they all pass, records them in the cache and returns True."""
     keys = {file: cache.key(file, flags) for file in files}
     unchecked = [file for file in files if not cache.has_passed(keys[file])]
     if not is_clean(build, unchecked, flags):

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Checks that every page, heading and file to which the docs or a comment refer exists.
+"""Checks the references in the docs, and the references from code to the docs.
 
     doc_references.py [--self-check] ROOT
 
-This covers the links in every page, including their headings, the files that a page names in backticks, and the pages
-that code cites. --self-check first verifies that each rule catches a deliberate violation.
+These must exist: the file and heading that a relative link points to, a source file whose path a page gives in
+backticks, and a page that code cites. --self-check first verifies that each rule catches a deliberate violation.
 """
 import functools
 import re

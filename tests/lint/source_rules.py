@@ -68,7 +68,7 @@ def opens_function(head: str) -> bool:
 def cpp_functions(text: str) -> Iterator[tuple[int, int, str]]:
     """Yields the first line, the last line and the head of each function.
 
-    Lambdas and local types count as part of it.
+    Lambdas and local types count as part of the enclosing function.
     """
     text = PREPROCESSOR.sub(blank, LITERAL_OR_COMMENT.sub(blank, text))
     stack: list[tuple[str, int]] = []  # The kind of each open brace, and the position of its head.

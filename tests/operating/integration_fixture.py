@@ -1,6 +1,6 @@
 """The base class of the tests of Web Push, bots and hooks.
 
-The nodes may send requests only to 127.0.0.1, where each test starts the servers that receive them.
+Each test starts the servers that receive the nodes' requests on 127.0.0.1, which --outgoing-allow permits.
 """
 import base64
 import contextlib

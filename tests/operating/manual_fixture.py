@@ -1,5 +1,5 @@
-"""The base class of the tests that follow the operator's manual on virtual machines, and the ACME server that
-they use.
+"""The base class of the tests that follow the operator's manual on simulated machines (systemd-nspawn containers), and
+the ACME server that they use.
 """
 import json
 import os

@@ -311,8 +311,8 @@ class Membership(ProgramTest):
         machines.launch(1)
         machines.wait_until_ready(1)
         self.assertEqual(inbox(machines, token), ["kept"])
-        # The message alone does not prove that the node kept the old state, because the node could have rejected that
-        # state and built a new one from the log. So check that the node logged no such rejection.
+        # Finding the chat message does not prove that the node kept the old state, because the node could have rejected
+        # that state and built a new one from the log. So check that the node logged no such rejection.
         self.assertNotIn("renaming it", machines.log_file(1).read_text())
 
     def test_doctor_and_log_point_to_recovery_if_the_only_voter_has_lost_its_data(self) -> None:

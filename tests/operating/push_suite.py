@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Tests Web Push from real nodes to a push service on loopback, which verifies and decrypts every push.
 
-The cluster sends a device's pushes oldest first. So once the push for a later message has arrived, a test can check
-that an earlier message caused none, without waiting any longer.
+Of a device's pushes that are due, the cluster sends the oldest first. So once the push for a later message has arrived,
+a test can check that an earlier message caused none, without waiting any longer.
 """
 import contextlib
 import http.client

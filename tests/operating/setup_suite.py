@@ -63,7 +63,7 @@ class Host:
         return tomllib.loads(self.config.read_text())
 
     def files(self):
-        """Returns the contents of all files except the log, and the names of all folders."""
+        """Returns the contents of all files except parleyd.log, and the names of all folders."""
         return {
             path: path.is_file() and path.read_bytes() for path in self.folder.rglob("*") if path.name != "parleyd.log"
         }

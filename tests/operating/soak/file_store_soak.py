@@ -70,7 +70,7 @@ class FileStoreSoak(FileStoreTest, SeaweedFsTest):
 
     @contextlib.contextmanager
     def using_files(self) -> Iterator[None]:
-        """Uploads a file and reads two files every 100 ms during the block."""
+        """During the block, repeatedly uploads a file, reads two files, and pauses for 100 ms."""
         stop = threading.Event()
 
         def use_until_stopped() -> None:

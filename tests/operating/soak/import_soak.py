@@ -3,8 +3,9 @@
 
     import_soak.py N [Speed | Kills]
 
-The test Speed compares the import's rate with that of batched sends, and its memory with that for N / 10 messages. The
-test Kills sends SIGKILL to the importer and the leader ten times each, and then checks every message.
+The test Speed compares the import's rate with the rate of batched sends, and the importer's peak memory for N messages
+with its peak for N / 10. The test Kills sends SIGKILL to the importer and the leader ten times each, and then checks
+every message.
 """
 import contextlib
 import http.client

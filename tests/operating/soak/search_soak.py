@@ -35,8 +35,7 @@ Hits = dict[str, list[str]]
 def queries(words: list[str]) -> list[str]:
     """Returns the queries to measure. `words` is the vocabulary, with the most frequent word first.
 
-    The slowest queries combine common words in a way that few messages do, because no full page ends those searches
-    early.
+    The slowest queries have common words but few hits. Such a search does not fill a page, so it cannot end early.
     """
     rare = words[40_000]
     common_prefixes = " ".join(word[:3] + "*" for word in ("that", "with", "this", "have", "from"))

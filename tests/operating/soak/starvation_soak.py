@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that a client can neither starve consensus nor delay another client.
+"""Checks that a client can neither starve consensus nor slow another client down too much.
 
     starvation_soak.py [PATTERN [SECONDS]]
 
@@ -8,8 +8,8 @@ JSON and binary, plain and compressed, with and without a token. Further cases a
 ("flood"), 1,000 messages in one call to 1,000 JSON watchers ("burst"), and texts that are expensive to parse
 ("mentions" and "hooks"). PATTERN selects methods and cases by name.
 
-There must be no election, and a bystander's p99 must stay within three times its value beside the same amount of
-ordinary traffic.
+There must be no election, and the p99 latency of another client, the bystander, must be at most three times as high as
+under the same amount of ordinary traffic.
 """
 import base64
 import contextlib
