@@ -1,5 +1,5 @@
 // A write is stored on one group of servers, and a later read is sent to a group that may be different. This
-// table shows, for every pair of such groups, whether the read finds the write.
+// table shows, for every pair of groups of `size` servers, whether the read finds the write.
 import type { JSX } from 'preact';
 
 import { kServers } from './trace';

@@ -1,5 +1,5 @@
-// Uses the page's URL to store the current view, run and step, as in #examples/split-brain/3. Every step can
-// therefore be bookmarked, and survives a reload.
+// Uses the page's URL to store the current view, run and step, as in #examples/split-brain/3. A step of the
+// story or of an example can therefore be bookmarked, and survives a reload. A run in free mode does not.
 import { useEffect, useState } from 'preact/hooks';
 
 export interface Route {

@@ -1,6 +1,6 @@
-// The guided story. Each scene's `comment` describes what the simulator does in that step.
-// web/e2e/lab.spec.ts plays the story and checks its main outcomes, but does not read these texts. So check
-// them by hand after a change to the simulator.
+// The guided story. In a chapter with a simulated run, each scene's `comment` describes what the simulator
+// does in that step. web/e2e/lab.spec.ts plays the story and checks its main outcomes, but does not read
+// these texts. So check them by hand after a change to the simulator.
 import type { Step, Trace } from './trace';
 
 export interface Scene {

@@ -106,7 +106,7 @@ export class FakeCluster {
   refuseSend: ((request: SendMessageRequest) => ConnectError | undefined) | undefined;
   // Awaited before a call is handled.
   onCall: ((node: FakeNode, name: string) => Promise<void> | undefined) | undefined;
-  // Awaited after a unary call has been handled, before the caller receives the response.
+  // Awaited after a unary call has succeeded, before the caller receives the response.
   onResponse: ((name: string) => Promise<void> | undefined) | undefined;
   // If this returns an error, a DeleteMessages call fails with that error. `name` is the caller's account name.
   refuseDelete: ((name: string) => ConnectError | undefined) | undefined;

@@ -190,8 +190,8 @@ const manyConversations = (): string[] => {
     cluster.addPerson(name);
     for (const body of ['first', 'second']) cluster.sendFrom(name, 'alice', body);
   }
-  // Mark the messages as read. Otherwise nothing would be left for a second page, because the model loads all unread
-  // conversations at once.
+  // Mark the messages as read. Otherwise the model would load the second page by itself, because it keeps
+  // loading pages until it has the conversations with unread messages.
   cluster.markReadBy(
     'alice',
     cluster.messages.map(({ id }) => id),

@@ -339,7 +339,7 @@ test("a deletion removes the text from the quote in an open thread's first messa
   expect(thread.firstMessage.value?.replyTo?.text).toBe('');
 });
 
-// A message's dialogs and the picture viewer use latestCopy() to decide whether they must close.
+// A message's dialogs and the picture viewer use latestCopy() to find out whether the message was deleted.
 test.each(['conversation', 'thread'])(
   'a %s reports the deletion of a message that new messages have pushed out of the shown range',
   async (kind) => {

@@ -38,7 +38,8 @@ function send(file = fileOf('big.bin'), to = timeline): void {
   to.send('');
 }
 
-// Sends a file, and blocks the `count`th call of method `name` until the returned function is called.
+// Sends a file, and blocks the `count`th call of method `name`. Resolves once that call is blocked, to a
+// function that lets the call continue.
 function sendUpTo(name: string, count = 1): Promise<() => void> {
   return new Promise((held) => {
     cluster.onCall = (_node, called) =>

@@ -266,7 +266,8 @@ const refuse = (): Promise<Outcome<never>> =>
     message: 'This feature will be available once the server upgrade is complete.',
   });
 
-// A stub of the Team model. Its calls are refused, as they would be by a server whose release has no rooms.
+// A stub of the Team model. Its methods that return an Outcome report a refusal, as if the server's release
+// had no rooms.
 const team: Team = {
   me: 1n,
   files: {
