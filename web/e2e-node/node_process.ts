@@ -90,7 +90,7 @@ export class NodeProcess {
     await exited;
   }
 
-  // Simulates a hung machine, and waits until the process has stopped.
+  // Simulates a hung machine with SIGSTOP, and waits until the process is suspended.
   async freeze(): Promise<void> {
     this.#isFrozen = true;
     await freeze(this.#child);

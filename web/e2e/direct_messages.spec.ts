@@ -29,9 +29,9 @@ test('two browsers chat live through two different nodes, without polling', asyn
     await bens.open(ann.name);
     await anns.expectStatus('Are you there?', 'Read');
 
-    // An idle tab must receive only heartbeats, one every two seconds, and send no requests. Wait for such a
-    // quiet period, because the tab still sends requests right after the user's actions and while there is no
-    // leader.
+    // An idle tab must not poll for messages. Wait for a period in which the tab sends no request and
+    // receives only heartbeats, one every two seconds. That period may not start at once, because the tab
+    // sends requests after the user's actions, while there is no leader, and to refresh the online status.
     const devtools = await bens.page.context().newCDPSession(bens.page);
     await devtools.send('Network.enable');
     let heard = 0;

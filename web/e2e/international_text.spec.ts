@@ -1,5 +1,5 @@
-// These tests check that text is laid out correctly and overlaps nothing. The text may be in any writing
-// system, or pasted from any program.
+// Tests the layout of right-to-left text, combining marks and line breaks from other programs. Also tests
+// typing on a phone, copying without navigator.clipboard, and the focus after a message is deleted.
 import { devices } from '@playwright/test';
 
 import { expect, test, type ChatPage } from './support/test';

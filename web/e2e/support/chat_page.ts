@@ -1,4 +1,4 @@
-// A page object for the web app. It finds elements by role and name, as a user would.
+// A page object for the web app. It finds most elements by role and name, as a user would.
 import { expect, type Locator, type Page } from '@playwright/test';
 
 import { kPassword } from './api';
