@@ -157,7 +157,8 @@ class Service {
   // Returns a reader for a download (see handlers/chunk_reader.h).
   [[nodiscard]] std::shared_ptr<ChunkReader> read_file(FileRead read);
 
-  // Ends every stream with UNAVAILABLE and refuses new calls. This is the first step of stopping a node.
+  // Ends every stream with UNAVAILABLE and refuses new calls. A node calls this before it stops its
+  // background tasks, gateway and replica.
   void begin_shutdown();
 
   // Returns the number of server streams whose resources have not been released yet.

@@ -110,9 +110,10 @@ class CompilerCacheTest(unittest.TestCase):
         self.assertEqual(clone.build_and_run(), "header 2, source 2")
 
     def test_two_versions_of_a_header_do_not_share_a_cache_entry(self):
-        # The original and the edited header differ only in a comment, which ccache leaves out of its key. Without the
-        # checksums from compile_header.sh, the edited header would overwrite the original's cache entry. A new clone in
-        # the same folder, which has the original header, would then get the wrong precompiled header.
+        # The original and the edited header differ only in a comment, which ccache leaves out of its key. However, a
+        # precompiled header is valid only for the exact text of its source. Without the checksums from
+        # compile_header.sh, both versions would share one cache entry, so a clone with one version could get the
+        # precompiled header of the other.
         first = self.clone("clone")
         first.build_and_run()
         first.edit("src/tiny/value.h", "\n", "  // A comment.\n")

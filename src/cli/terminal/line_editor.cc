@@ -52,8 +52,9 @@ ScreenSize screen_size() {
           .columns = static_cast<std::size_t>(std::max(columns, 1))};
 }
 
-// True if the terminal rewraps existing rows when its window gets narrower. xterm, GNU screen, the Linux
-// console and rxvt truncate the rows instead.
+// Guesses from the environment whether the terminal rewraps existing rows when its window gets narrower.
+// xterm, GNU screen, the Linux console and rxvt are assumed to truncate the rows instead, although screen and
+// rxvt-unicode can rewrap them.
 bool rewraps_on_resize() {
   const char* const name = std::getenv("TERM");
   const std::string_view terminal = name == nullptr ? "" : name;

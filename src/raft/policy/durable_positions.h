@@ -30,7 +30,8 @@ struct DurablePosition {
 
 class DurablePositions {
  public:
-  // `saved` is the result of all() that was last saved to disk.
+  // Starts with the records in `saved`, such as an earlier result of all(). If `saved` lists a member more
+  // than once, the highest position is kept.
   DurablePositions(const Member& self, const std::vector<DurablePosition>& saved);
 
   // Call this periodically. On a leader, the method records how far each member has stored the log. In every

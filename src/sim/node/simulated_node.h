@@ -103,7 +103,7 @@ class SimulatedNode {
   // Returns true if the disk has an intact copy of `blob`.
   [[nodiscard]] bool holds(const blobs::Blob& blob) const;
   // Returns true if an armed crash has fired but the process has not been torn down yet. The disk already
-  // rejects all operations, so nothing that the process still does is stored.
+  // rejects all operations, although a rejected write may still leave a part of its bytes in the file.
   [[nodiscard]] bool is_crashing() const {
     return pending_crash_ && pending_crash_->has_begun && disk_->is_dead();
   }

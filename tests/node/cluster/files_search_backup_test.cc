@@ -18,7 +18,8 @@ using parley::testing::wait_until;
 
 Deadline in_ten_seconds() { return std::chrono::steady_clock::now() + std::chrono::seconds(10); }
 
-// Repeats the asynchronous operation `start(done)` until it succeeds, and returns its value.
+// Repeats the asynchronous operation `start(done)` until it succeeds, and returns its value. Fails the test
+// if the operation does not succeed in time.
 template <class T>
 T retry_until_ok(const auto& start) {
   base::Result<T> answer;
