@@ -113,7 +113,7 @@ void add_node_metrics(MetricSamples& out, const node::NodeStatus& status) {
   out.counter("parley_acknowledged_writes_total",
               "Number of writes that this node has acknowledged since it started.",
               static_cast<double>(status.acknowledged_writes));
-  out.counter("parley_log_writes_total", "Number of writes to the log, each followed by an fdatasync.",
+  out.counter("parley_log_writes_total", "Number of synced writes of entries or votes to the log.",
               static_cast<double>(status.log_writes));
   out.counter("parley_log_write_seconds_total", "Total time spent writing and syncing the log, in seconds.",
               static_cast<double>(status.log_write_us) / 1e6);
