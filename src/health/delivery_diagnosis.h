@@ -14,6 +14,10 @@ namespace parley::health {
 
 inline constexpr std::string_view kPushSubject = "push";
 inline constexpr std::string_view kWebhooksSubject = "webhooks";
+// The subject of the warning that the leader did not send its findings. The subject must not be "push" or
+// "webhooks", because the CLI takes a warning with either subject as proof that the cluster can decrypt its
+// keys.
+inline constexpr std::string_view kUncheckedDeliverySubject = "delivery";
 
 // What the leader knows about the delivery of pushes and of calls to hooks.
 struct DeliveryState {

@@ -240,10 +240,10 @@ std::vector<Finding> diagnose_tasks(const TaskStates& tasks, std::int64_t now_un
 }
 
 bool is_task_subject(std::string_view subject) {
-  return std::ranges::count(
-             std::to_array<std::string_view>({kAcme, kBackups, kRestore, kRotationSubject, kPushSubject,
-                                              kWebhooksSubject, kFileStoreSubject}),
-             subject) > 0;
+  return std::ranges::count(std::to_array<std::string_view>({kAcme, kBackups, kRestore, kRotationSubject,
+                                                             kPushSubject, kWebhooksSubject,
+                                                             kUncheckedDeliverySubject, kFileStoreSubject}),
+                            subject) > 0;
 }
 
 bool is_stuck(const RotationState& rotation, std::int64_t now_unix_s) {

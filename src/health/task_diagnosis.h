@@ -66,7 +66,7 @@ inline constexpr const char* kRotationSubject = "ca-rotation";
 [[nodiscard]] std::vector<Finding> diagnose_tasks(const TaskStates& tasks, std::int64_t now_unix_s);
 
 // Returns true for the subjects of the findings that diagnose_tasks() and diagnose_delivery() return, and for
-// kFileStoreSubject.
+// kUncheckedDeliverySubject and kFileStoreSubject.
 [[nodiscard]] bool is_task_subject(std::string_view subject);
 
 // Returns true if the current phase of the CA rotation has lasted more than two minutes, which is far longer

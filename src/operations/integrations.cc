@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "health/delivery_diagnosis.h"
 #include "operations/cluster/restore_guard.h"
 #include "operations/health/api_messages.h"
 #include "outbound/request_checks.h"
@@ -13,10 +14,6 @@ namespace parley::operations {
 namespace {
 
 constexpr std::string_view kDeliveryFindingsTopic = "delivery-findings";
-// The subject of the warning that the leader did not send its findings. The subject must not be "push" or
-// "webhooks", because the CLI takes a warning with either subject as proof that the cluster can decrypt its
-// keys.
-constexpr const char* kUncheckedDeliverySubject = "delivery";
 
 // Push services require a contact in every request.
 web_push::Contact placeholder_contact() { return *web_push::Contact::parse("mailto:parley@example.org"); }
@@ -150,7 +147,7 @@ v1::GetHealthResponse Integrations::findings() {
   // A leader that returns UNIMPLEMENTED runs a release without push and webhooks.
   if (!bytes && bytes.error().code != base::Code::unimplemented) {
     *response.add_findings() = to_message(health::Finding{
-        kUncheckedDeliverySubject, health::Health::warning,
+        std::string(health::kUncheckedDeliverySubject), health::Health::warning,
         "pushes and calls to hooks were not checked, because the leader did not report on them",
         "check again; if this warning stays, see the leader's log"});
   }

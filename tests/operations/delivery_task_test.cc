@@ -8,6 +8,7 @@
 #include <array>
 #include <tuple>
 
+#include "health/task_diagnosis.h"
 #include "operations/cluster/restore_guard.h"
 #include "operations/integrations.h"
 #include "parley/v1/api.pb.h"
@@ -337,6 +338,8 @@ TEST_F(DeliveryTaskTest, ALeaderThatDoesNotReportItsFindingsCausesAWarning) {
   EXPECT_EQ(response.findings(0).severity(), v1::SEVERITY_WARNING);
   // The CLI would take a finding about push or webhooks as proof that the cluster can decrypt its keys.
   EXPECT_EQ(response.findings(0).subject(), "delivery");
+  // `parley cluster doctor` prints only the findings whose subjects pass this check.
+  EXPECT_TRUE(health::is_task_subject(response.findings(0).subject()));
 }
 
 }  // namespace
