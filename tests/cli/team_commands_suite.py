@@ -299,6 +299,14 @@ class TeamCommands(unittest.TestCase):
         for query in (f"login failed from:{sender}", f"FROM:{sender} login", f"login failed\tfrom:{sender}"):
             self.assertIn(f"[{reversed_words}]", self.bob.run("search", query), query)
 
+    def test_search_takes_an_argument_with_typographic_quotes_as_a_whole_query(self):
+        wanted = self.ann.send(self.room, "the budget for next year")
+        other = self.ann.send(self.room, "next, the year budget")
+        for query in ("«next year» budget", "”next year” budget", "„next year“ budget"):
+            found = self.bob.run("search", query)
+            self.assertIn(f"[{wanted}]", found, query)
+            self.assertNotIn(f"[{other}]", found, query)
+
     def test_chat_explains_a_room_name_without_its_hash_sign(self):
         ours, theirs = pty.openpty()
         self.addCleanup(os.close, ours)

@@ -131,7 +131,8 @@ std::string restore_quotes(const std::string& word) {
   const std::string keyword = word.substr(0, is_filter ? word.find(':') + 1 : 0);
   const std::string text = word.substr(keyword.size());
   const auto has = [&text](const char* part) { return text.contains(part); };
-  if (!has(" ") || std::ranges::any_of(std::array{"\"", "*", "“"}, has) || contains_filter(text)) {
+  if (!has(" ") || std::ranges::any_of(std::array{"*", "\"", "“", "”", "„", "«", "»"}, has) ||
+      contains_filter(text)) {
     return word;
   }
   return fmt::format("{}\"{}\"", keyword, text);
