@@ -163,7 +163,7 @@ test('a passkey is added, used and removed', async ({ open, person }) => {
     await press(page, 'Cancel');
     const notice = page.getByText('still in progress');
     await expectAccessible(notice);
-    await page.clock.fastForward(10_000);
+    await page.clock.fastForward(20_000);
     await expect(notice).toBeHidden();
   });
   await press(page, 'Cancel');

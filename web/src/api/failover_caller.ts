@@ -1,8 +1,9 @@
 // Calls a method of the API at whichever node responds. Each attempt has its own timeout. After a failure the
 // next node is tried, with a growing pause once every node has been tried or a node has responded with an
-// error. A read can be repeated at any node. A write is repeated with the same request id, with one
-// exception. A request id contains a timestamp, so the cluster may refuse the id if this machine's clock is
-// wrong. The write may then get a new id (see write_progress.ts).
+// error. A read can be repeated at any node. A write that has a request id is repeated with the same id, with
+// one exception. A request id contains a timestamp, so the cluster may refuse the id if this machine's clock
+// is wrong. The write may then get a new id (see write_progress.ts). A write that is not safe to repeat gets
+// a single attempt (see writeOnce()).
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { create } from '@bufbuild/protobuf';
 import { Code, type Transport } from '@connectrpc/connect';

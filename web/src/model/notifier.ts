@@ -148,7 +148,7 @@ export class Notifier {
   }
 
   // Returns the ids of the direct conversations that have unread messages, and of the rooms that have an
-  // unread message for which the user wants notifications.
+  // unread activity item. A room whose notification level is 'all' is included if it has any unread message.
   #unreadIds(): bigint[] {
     const rooms = this.#context.rows.value.flatMap(({ room, level, unread, forMe }) =>
       room && (forMe > 0 || (level === 'all' && unread > 0)) ? room.id : [],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { selectedIndex, matchingRows, patternTest } from '../../src/ui/text/name_matching';
+import { selectedIndex, matchingRows, patternTest, roomPatternTest } from '../../src/ui/text/name_matching';
 import { row } from './conversation_row';
 
 test('a pattern matches by substring or glob, and is never treated as a regular expression', () => {
@@ -24,6 +24,8 @@ test("a glob ignores case, and matches a room's name with or without the #", () 
   const rows = [row('Anna Berg'), row('#general', 2)];
   const found = ['anna b*', 'GEN*', '#gen*'].map((pattern) => matchingRows(rows, pattern));
   expect(found).toEqual([[rows[0]], [rows[1]], [rows[1]]]);
+  const matched = ['gen*', '#gen*', '#x*'].map((pattern) => roomPatternTest(pattern)('general'));
+  expect(matched).toEqual([true, true, false]);
 });
 
 test('Enter opens the manual selection, else an exact match, else the first choice once the search has settled', () => {

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { Room } from '../../model/contract/team';
 import { Field } from '../controls/text_field';
 import { roomSummary } from '../text/labels';
-import { patternTest } from '../text/name_matching';
+import { roomPatternTest } from '../text/name_matching';
 
 const kShortList = 10;
 const kMaxShown = 100;
@@ -17,7 +17,7 @@ interface RoomChecklistProps {
 
 export function RoomChecklist({ rooms, isChecked, isFull = false, change }: RoomChecklistProps) {
   const [typed, setTyped] = useState('');
-  const matches = patternTest(typed.trim());
+  const matches = roomPatternTest(typed.trim());
   const found = rooms.filter(({ name }) => matches(name)).sort((a, b) => a.name.localeCompare(b.name));
   return (
     <>

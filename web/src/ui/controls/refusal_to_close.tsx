@@ -3,9 +3,10 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { useKeepDialogOpen } from './dialog';
 
-// The longest time for which a dialog refuses to close. This equals the usual timeout of an API call. The limit is
-// needed because an action can also wait for something without a timeout, such as a passkey prompt.
-const kMaxRefusal_ms = 10_000;
+// The longest time for which a dialog refuses to close. It covers the timeouts of two API calls, because
+// FailoverCaller.writeOnce() makes a read before its write. The limit is needed because an action can also wait for
+// something without a timeout, such as a passkey prompt.
+const kMaxRefusal_ms = 20_000;
 
 // While `isBusy` is true, keeps the surrounding dialog open, for at most kMaxRefusal_ms after the first attempt to
 // close it. The caller must render `refusalNotice`, which explains the refusal. While `refuse` is defined, a Cancel

@@ -9,7 +9,7 @@ import { useAction, useQuery } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { peerOfRoom, useView } from '../state/view_state';
 import { roomSummary } from '../text/labels';
-import { patternTest } from '../text/name_matching';
+import { roomPatternTest } from '../text/name_matching';
 
 const kMaxShown = 100;
 
@@ -65,7 +65,7 @@ export function RoomBrowser() {
   const { rooms } = useTeam();
   const [typed, setTyped] = useState('');
   const all = useQuery(() => rooms.browse(), []);
-  const matches = patternTest(typed.trim());
+  const matches = roomPatternTest(typed.trim());
   const found = (all?.ok ? all.value : [])
     .filter(({ name, topic, group }) => !group && (matches(name) || matches(topic)))
     .sort((a, b) => Number(a.archived) - Number(b.archived) || b.memberCount - a.memberCount);

@@ -13,7 +13,7 @@ import { useQuery } from '../state/query_hooks';
 import { useProfiles, useTeam } from '../state/team_context';
 import { peerOfRoom, peerOfRow, useView, type Peer } from '../state/view_state';
 import { badgeText } from '../text/labels';
-import { selectedIndex, matchingRows, patternTest } from '../text/name_matching';
+import { selectedIndex, matchingRows, patternTest, roomPatternTest } from '../text/name_matching';
 
 const kDebounce_ms = 120;
 const kSettleTimeout_ms = 1_000;
@@ -127,10 +127,11 @@ function useChoices(pattern: string, people: readonly Person[]): Choice[] {
       peer: { name: person.name, id: person.id },
     });
   }
+  const matchesRoom = roomPatternTest(pattern);
   const toJoin =
     known?.ok && pattern !== ''
       ? known.value.filter(
-          (room) => !room.group && matches(room.name) && !own.some((row) => row.id === room.id),
+          (room) => !room.group && matchesRoom(room.name) && !own.some((row) => row.id === room.id),
         )
       : [];
   for (const room of toJoin.slice(0, kMaxRoomsToJoin))

@@ -31,6 +31,12 @@ export function patternTest(pattern: string): (name: string) => boolean {
   }
 }
 
+// Like patternTest(), for the name of a room without its #. The pattern may include the # or omit it.
+export function roomPatternTest(pattern: string): (name: string) => boolean {
+  const test = patternTest(pattern);
+  return (name) => test(name) || test(`#${name}`);
+}
+
 // Returns up to `limit` rows whose names match the pattern. Names that start with the pattern come before
 // names that only contain it. Otherwise the rows keep their order. The pattern may omit a room's #.
 export function matchingRows(
