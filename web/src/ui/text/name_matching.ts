@@ -46,9 +46,9 @@ export function matchingRows(
 ): ConversationRow[] {
   const letters = lettersOf(pattern);
   const rank = (row: ConversationRow): number => (lettersOf(row.peer).startsWith(letters) ? 0 : 1);
-  const test = patternTest(pattern);
+  const [matchesName, matchesRoom] = [patternTest(pattern), roomPatternTest(pattern)];
   return rows
-    .filter(({ peer }) => test(peer) || test(peer.replace(/^#/u, '')))
+    .filter(({ peer }) => (peer.startsWith('#') ? matchesRoom(peer.slice(1)) : matchesName(peer)))
     .map((row, index) => ({ row, index }))
     .sort((a, b) => rank(a.row) - rank(b.row) || a.index - b.index)
     .slice(0, limit)
