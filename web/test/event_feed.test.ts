@@ -505,7 +505,7 @@ test('node addresses are remembered, so a tab can start while its own node is de
   expect(second.app.connection.value).not.toMatchObject({ node: cluster.node(0).origin });
 });
 
-test("a resync tells the views to reload the rooms' members, because it may skip changes to them", async () => {
+test("a resync increases Rooms.changes, because the skipped events may have changed a room's members", async () => {
   const tab = openTab();
   await tab.signIn('alice');
   await until(() => cluster.streamCount === 1);

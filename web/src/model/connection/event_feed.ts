@@ -202,9 +202,9 @@ export class EventFeed implements WatchHandler {
       else this.#markReadOnly();
       if (isUsable) this.#endProbe();
       else this.#beginProbe();
-      // If a probe has found the stream's address usable but this heartbeat does not, the address is probably
-      // a load balancer. The stream's node is then cut off or far behind, while the probe has reached a
-      // better node. Reopen the stream, so that it can reach the better node.
+      // A probe of the stream's address has reached a usable node, but this heartbeat shows that the stream's
+      // node is cut off or far behind. The address is therefore probably a load balancer in front of several
+      // nodes. Reopen the stream, so that it can reach the usable node.
       if (!isUsable && this.#hasProbedUsable) this.#watch?.switchNode();
       this.#hasProbedUsable = false;
       // Send the connection state to the other tabs even if it is unchanged. A tab whose calls have failed
