@@ -141,8 +141,8 @@ struct CommandResult {
   Verdict verdict = Verdict::done;
   Position position;      // The entry that decided the result. For a retry, this is the original entry.
   bool is_retry = false;  // Whether the result was rebuilt from a stored result.
-  // The account that the command created, linked or logged in, or else the account that ran the command.
-  // Normally none for a refusal.
+  // The account for which the command opened a session, or that ImportAccount created or linked. Most other
+  // commands return the account that ran them. Normally none for a refusal.
   AccountId account;
   std::string account_name;
   // When the account was created. Set by every command that opens a session.

@@ -1,6 +1,6 @@
-// The limits that the state machine uses in addition to those in base/limits.h. They are part of the state
-// format: changing a value would change the meaning of existing logs. Only tests open a state with other
-// FormatLimits.
+// The limits that commands and queries use in addition to those in base/limits.h. A limit that a command uses
+// is part of the state format: changing its value would change the meaning of existing logs. Only tests open
+// a state with non-default FormatLimits.
 #pragma once
 
 #include <cstddef>

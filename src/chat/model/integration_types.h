@@ -75,7 +75,7 @@ struct BotToken {
 
 struct BotRoom {
   RoomId id;
-  std::string name;  // Empty if the room is private and the viewer is not a member.
+  std::string name;  // Empty if the room is private and the viewer is neither a member nor the operator.
   bool operator==(const BotRoom&) const = default;
 };
 
@@ -104,8 +104,8 @@ struct Hook {
   std::string command;  // A slash command's name, without the slash. Empty for the other kinds.
   std::string description;
   std::string url;  // Empty for an incoming hook.
-  // Whether an outgoing hook is called only for direct messages and for messages that mention or quote the
-  // bot.
+  // Whether an outgoing hook is called only for direct messages and for messages that quote the bot or
+  // mention it by name.
   bool mentions_only = false;
   bool is_enabled = true;
   // For an incoming hook, the hash_link_code() of the token in its URL. For the other kinds, a random salt. A
