@@ -4,7 +4,8 @@
 // 1. This node runs a scrubber round, in which it tries to fetch the blobs that it lacks.
 // 2. This node asks its peers to run a round too, so that they fetch any blobs that only this node has. The
 //    peers must do so before this node reports ready, because an operator who sees all nodes ready may wipe
-//    this node next. This phase is skipped if the state references no blobs.
+//    this node next. This phase is skipped if the state lists no blob that the nodes must keep on their
+//    disks, as in a chat without files.
 //
 // Blobs that no node has, or for which the disk has no space, do not keep a catch-up from ending. Used only
 // on the blob thread.
@@ -23,8 +24,7 @@ class CatchUp {
   // Starts a catch-up. If one is already running, it starts over.
   void begin();
   // Advances the catch-up. Returns true when phase 2 begins (see the top of this file). The caller must then
-  // ask the peers to run a scrubber round, so that they fetch any blobs that only this node has. Phase 2 is
-  // skipped if the state lists no blob that the nodes must keep on their disks, as in a chat without files.
+  // ask the peers to run a scrubber round, so that they fetch any blobs that only this node has.
   [[nodiscard]] bool step();
   void on_peers_answered();
 

@@ -39,8 +39,8 @@ class Environment {
   virtual bool send(base::NodeId to, Message message) = 0;
   // Starts a linearizable read of the blobs that the state references, in a range of buckets that begins at
   // `first_bucket`. The result must be passed to Scrubber::on_referenced_blobs() exactly once. If the cluster
-  // has a file store, the result may leave out the blobs that are secured there, so that the scrubber deletes
-  // their local copies.
+  // has a file store, the result may leave out the blobs that are safely stored there, so that the scrubber
+  // deletes their local copies.
   virtual void read_referenced_blobs(unsigned first_bucket) = 0;
   // Logs a warning for the operator. A node logs at most one of these warnings per minute.
   virtual void warn(const std::string& warning) = 0;

@@ -15,8 +15,9 @@ namespace {
 // A journal accepts no further batch once it reaches either limit, which bounds the cost of replaying it.
 constexpr std::size_t kMaxJournalBlobs = 4'096;
 constexpr std::uint64_t kMaxJournalBytes = 16UL * 1024 * 1024;
-// From this many blobs on, a checkpoint syncs the whole file system instead of each file. That also writes
-// the unsynced data of other files, so it is not worthwhile for a few blobs.
+// From this many blobs on, a checkpoint syncs the whole file system instead of each file, provided that
+// the system can do so reliably. Such a sync also writes the unsynced data of other files, so it is not
+// worthwhile for a few blobs.
 constexpr std::size_t kMinBlobsForFileSystemSync = 64;
 constexpr std::size_t kSizeFieldBytes = sizeof(std::uint32_t);
 constexpr std::size_t kRecordHeaderBytes = kSizeFieldBytes + sizeof(base::BlobHash);

@@ -53,7 +53,9 @@ struct ScrubReport {
   // The number of blobs that the round has checked so far, among those that belong on this node's disk.
   std::uint64_t blobs = 0;
   std::uint64_t repaired = 0;  // Missing or damaged blobs that were fetched and stored.
-  std::uint64_t missing = 0;   // Missing or damaged blobs that were not repaired.
+  // Missing or damaged blobs that were not repaired. If the request had `is_fresh` set and the round has not
+  // finished, this is an estimate of how many blobs remain to be fetched.
+  std::uint64_t missing = 0;
   // True if the sender of this report is catching up, and will stay unready until the requested round has
   // finished. The flag is set only if the request had `is_fresh` set.
   //

@@ -1,6 +1,6 @@
 // Store keeps a node's blobs on disk. It uses BlobFiles to access the files, and also remembers which blobs
-// are damaged, which are being written, and which may be deleted. The store keeps no list of all blobs in
-// memory, and its constructor does not access the disk. Not thread-safe.
+// are damaged, which are being written, and which were written too recently to be deleted. The store keeps no
+// list of all blobs in memory, and its constructor does not access the disk. Not thread-safe.
 #pragma once
 
 #include <bitset>

@@ -16,7 +16,8 @@ constexpr std::uint64_t kMaxPendingBytes = 64UL * 1024 * 1024;
 // Starting a journal file takes several syncs, which pays off only if at least this many blobs are pending.
 constexpr std::size_t kMinPendingForJournal = 4;
 constexpr std::size_t kMaxBatchBlobs = 128;
-// The time from a journal's first append to its checkpoint, and between the attempts of a checkpoint.
+// A journal's checkpoint is due this long after its first append, or at once if the journal accepts no more
+// blobs. A failed checkpoint is also retried after this time.
 constexpr std::chrono::seconds kCheckpointAfter{5};
 
 std::uint64_t queued_bytes(const Blob& blob) {

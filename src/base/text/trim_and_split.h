@@ -6,8 +6,8 @@
 
 namespace parley::base {
 
-// Removes leading and trailing whitespace. That includes no-break spaces, which are common in text that was
-// copied from a web page.
+// Removes leading and trailing ASCII whitespace. Also removes no-break spaces (U+00A0) at both ends, because
+// they are common in text that was copied from a web page.
 [[nodiscard]] std::string_view trimmed(std::string_view text);
 
 // Splits `text` at commas and trims each item. Empty items are skipped, so the result is empty if `text`

@@ -27,7 +27,8 @@ bool may_mention_all(Store& store, const Addressees& message) {
          has_owner_rights(store, *store.rooms.find_membership(room, message.sender));
 }
 
-// Returns the first `limit` distinct candidates that can see the message and did not send it.
+// Returns the first `limit` distinct candidates that are members of the room, can see the message and did not
+// send it.
 std::vector<AccountId> mentionable(Store& store, const Addressees& message,
                                    const std::vector<AccountId>& candidates, std::size_t limit) {
   const RoomMemberList members = store.rooms.member_list(message.message.conversation);
