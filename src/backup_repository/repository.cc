@@ -83,7 +83,7 @@ std::string describe_missing_repository(const std::string& location) {
 }
 
 // Reads the descriptor from a manifest, for use when the descriptor object is missing or damaged. Every
-// manifest begins with a copy of it, so that the loss of one object cannot make all backups unreadable.
+// manifest begins with a copy of it, so that losing that object does not make the backups unreadable.
 Result<Descriptor> recover_descriptor(ObjectStore& store, const Error& damage, const std::stop_token& stop) {
   const auto names = list_backup_names(store, stop);
   if (!names) {

@@ -24,8 +24,8 @@ class Verifier {
     if (!done) {
       return std::unexpected(done.error());
     }
-    // Count at least one damaged object for each damaged backup. The count is still 0 if the backup's
-    // manifest was lost, because check_range() counts only data objects.
+    // Count at least one damaged object for each damaged backup. check_range() counts only data objects, so
+    // a backup whose manifest was lost would otherwise have a count of 0.
     for (auto& [name, damage] : result_.damaged_backups) {
       damage.objects = std::max<std::uint64_t>(damage.objects, 1);
     }

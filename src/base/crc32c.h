@@ -12,7 +12,7 @@ namespace parley::base {
 [[nodiscard]] std::uint32_t crc32c(std::string_view bytes, std::uint32_t crc = 0);
 
 // Computes the same checksum as crc32c() without the processor's CRC instruction. It is the fallback on
-// machines that lack the instruction, and tests compare the two implementations.
+// processors without SSE 4.2, and tests compare the two implementations.
 [[nodiscard]] std::uint32_t crc32c_portable(std::string_view bytes, std::uint32_t crc = 0);
 
 }  // namespace parley::base

@@ -27,9 +27,9 @@ inline constexpr std::uint32_t kMaxLinkDays = 30;
 // Messages
 inline constexpr std::size_t kMaxBodyBytes = 16'384;
 inline constexpr std::size_t kMaxIdsPerRequest = 1'000;
-// The approximate number of rows that one command may change (rule 9). Two kinds of command have other
-// limits. A command that lists message ids may change up to kMaxIdsPerRequest messages, and a command that
-// creates activity items is bounded by a limit on the number of accounts that get an item.
+// The approximate number of rows that one command may change. Some commands have other limits
+// (docs/protocol.md, rule 9). For example, a command that lists message ids may change up to
+// kMaxIdsPerRequest messages.
 inline constexpr std::size_t kMaxRowsPerCommand = 500;
 
 // For how long the author of a message can edit or retract it, counted from the message's sent_at.
@@ -38,7 +38,7 @@ inline constexpr std::size_t kMaxEdits = 20;
 inline constexpr std::size_t kMaxReactions = 400;  // Per message.
 inline constexpr std::size_t kMaxEmojis = 20;      // Distinct emojis among one message's reactions.
 inline constexpr std::size_t kMaxEmojiBytes = 40;
-inline constexpr std::size_t kMaxPins = 50;      // Per conversation.
+inline constexpr std::size_t kMaxPins = 50;      // Per conversation. See also chat::kMaxPinsIncludingHidden.
 inline constexpr std::size_t kMaxMentions = 50;  // Per message. Further mentions are treated as plain text.
 // The most names shown in a list of the users who reacted to a message, or who read it.
 inline constexpr std::size_t kMaxNamesShown = 20;

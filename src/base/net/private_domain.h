@@ -1,4 +1,4 @@
-// Recognizes the domain names that exist only in private networks or in documentation. No DNS lookup is made.
+// Recognizes domain suffixes that are used only in private networks or in examples. No DNS lookup is made.
 #pragma once
 
 #include <algorithm>
