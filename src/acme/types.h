@@ -23,7 +23,7 @@ struct Problem {
 
 struct Error {
   std::string message;                           // Describes the error to people.
-  std::optional<outbound::FailureKind> failure;  // Set if no response arrived.
+  std::optional<outbound::FailureKind> failure;  // Set if no complete response arrived.
   unsigned http_status = 0;                      // Set if the response had an error status.
   std::string problem_type;                      // Set if that response was a problem document.
   std::int64_t retry_after_s = 0;                // The wait that the server asked for, if any.

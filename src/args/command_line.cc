@@ -241,8 +241,8 @@ class CommandLineParser {
     return names;
   }
 
-  // True if all remaining words are options that may follow free text, or their values. The free-text
-  // argument has then ended.
+  // True if each remaining word is an option that may follow free text, the value of such an option, or an
+  // unknown option. The free-text argument has then ended.
   [[nodiscard]] bool rest_is_options() const {
     for (std::size_t at = word_index_; at < words_.size(); ++at) {
       if (!looks_like_option(syntax_, words_[at])) {

@@ -3,7 +3,8 @@
 //
 // An option may appear anywhere after the name of the command that declares it, with two exceptions:
 // - Once a free-text argument (Arity::text) has begun, an option is recognized only if it has
-//   Option::may_follow_text and no more text follows it. Any other option becomes part of the text.
+//   Option::may_follow_text and no more text follows it. Otherwise the option becomes part of the text.
+//   However, an unknown option at the end of the text is a usage error.
 // - No word after "--" is an option. If the text has already begun, the "--" itself also becomes part of the
 //   text.
 #pragma once
@@ -41,7 +42,7 @@ struct ParsedCommandLine {
   ErrorKind error_kind = ErrorKind::none;
   std::string error_option;  // The name of the option that the error is about, if any.
 
-  // For each option that was given with a value, the last such value.
+  // The last value of each option that was given. Flags are not included.
   std::map<std::string, std::string> option_values;
   std::map<std::string, std::size_t> option_counts;  // How often each given option or flag appears.
   std::vector<std::string> unexpected_words;         // Unknown options and surplus arguments.

@@ -37,7 +37,7 @@ struct Contents {
   std::uint64_t hash = 0;
   std::uint64_t blobs = 0;
   std::uint64_t blob_bytes = 0;
-  std::uint64_t missing_blobs = 0;  // How many of `blobs` are missing; known only after reading all.
+  std::uint64_t missing_blobs = 0;  // How many of `blobs` are missing. Final only after the last blob.
   bool operator==(const Contents&) const = default;
 };
 

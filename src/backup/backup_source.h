@@ -25,7 +25,8 @@ class Source {
   // Returns exactly `size_bytes` of the state file.
   [[nodiscard]] virtual std::expected<std::string, std::string> read_state(std::uint64_t offset_bytes,
                                                                            std::uint64_t size_bytes) = 0;
-  // Calls `visit` once for each blob, until `visit` returns false. Does not read the blobs' bytes.
+  // Calls `visit` once for each blob, until `visit` returns false. Skips blobs that were still being uploaded
+  // when the state was copied. Does not read the blobs' bytes.
   [[nodiscard]] virtual Status visit_blobs(const std::function<bool(const base::ReferencedBlob&)>& visit) = 0;
   // Returns the blob's bytes, or an empty string if neither a reachable node nor the file store supplies an
   // intact copy.

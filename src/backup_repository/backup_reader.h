@@ -11,7 +11,7 @@ namespace parley::backup_repository {
 
 // Returns the name of the backup to restore: `name` if it is given and exists, or the newest backup if `name`
 // is empty. With an empty `name`, it fails if the newest manifest is damaged or if the repository holds
-// backups of several chats. The error then names the backups that the operator can choose.
+// backups of several chats. The error then suggests the newest intact backup, or the newest of each chat.
 [[nodiscard]] Result<std::string> choose_backup(const Repository& repository, const std::string& name);
 
 enum class LostBlobs : bool { fail, skip };
