@@ -13,8 +13,8 @@ namespace parley::chat {
 //
 // The canonical encoding is the command's number in command.proto (1 byte), followed by its fields in the
 // order of their field numbers. Numbers are little-endian, and strings and lists are preceded by their length
-// in 4 bytes. The request key, the principal, the origin, the mentions, encrypted secrets and all values
-// derived from a password are omitted. Some commands omit further fields (see
+// in 4 bytes. The request key, the principal, the origin, the mentions and all values derived from a password
+// are omitted. Some commands omit further fields, such as the encrypted secret of a second factor (see
 // chat/commands/request_digest.cc).
 [[nodiscard]] std::uint64_t content_digest(const Command& command);
 

@@ -5,10 +5,10 @@
 namespace parley::chat {
 namespace {
 
-// Returns true for the tables on which no cache of a Reader depends. If this function fails to list such a
-// table, each change to that table clears all caches, which is slower but still correct. The table `file` is
-// listed because a message with files is never cached. The table `seat` is listed because room memberships
-// are always read from SQLite.
+// Returns true for the tables that do not affect the caches which a Reader keeps from one read snapshot to
+// the next. If this function fails to list such a table, each change to that table clears all caches, which
+// is slower but still correct. The table `file` is listed because a message with files is never cached. The
+// table `seat` is listed because a Reader loads room memberships again in each read snapshot.
 bool is_irrelevant_to_caches(ReplicatedTable table) {
   using enum ReplicatedTable;
   switch (table) {

@@ -1,7 +1,7 @@
 // ChangeRecorder collects the changes of the open transaction for the ChangeJournal. It learns of them from
-// SQLite's preupdate hook, which reports every changed row, so no command can change a row unnoticed. For the
-// tables that this class knows, it records which cached rows a change affects. A change to any other table
-// invalidates all cached rows.
+// SQLite's preupdate hook, which reports every changed row, so no command can change a row unnoticed. The
+// recorder ignores changes that cannot make a Reader's caches stale. For any other change, it either records
+// which cached rows are affected, or marks all cached rows as invalid.
 //
 // Private to src/chat. Used only on the apply thread.
 #pragma once

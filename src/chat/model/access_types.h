@@ -60,7 +60,8 @@ struct Link {
   std::string created_by;  // Empty if the operator created the link.
   std::int64_t expires_at_unix_ms = 0;
   std::uint32_t uses_left = 0;
-  std::vector<std::string> rooms;  // The names of the rooms that an invited account joins.
+  // The names of the rooms that an invited account joins, except those that are hidden from the viewer.
+  std::vector<std::string> rooms;
 };
 
 // The facts about the whole chat that the login screen shows.
@@ -166,7 +167,7 @@ struct AuditEntry {
   Position position;
   std::int64_t at_unix_ms = 0;
   AuditAction action{};
-  // None for the operator, an unauthenticated caller, or the cluster itself.
+  // None for a failed login, and for an action of the operator or of the cluster itself.
   AccountId actor;
   AccountId subject;
   LinkId link;

@@ -20,7 +20,8 @@ struct Mentions {
   std::vector<std::string> names;
   bool all = false;   // The text contains @all.
   bool here = false;  // The text contains @here.
-  // For @here, up to base::kMaxIdsPerRequest distinct accounts that are online. Non-members are ignored.
+  // For @here, distinct accounts that are online. The state machine ignores non-members, and mentions at most
+  // kMaxHereMentions of the others.
   std::vector<AccountId> online;
   bool operator==(const Mentions&) const = default;
 };
