@@ -139,8 +139,7 @@ void CommandExecutor::join_automatically(const Room& room, std::vector<AccountId
   }
   insert_members(room, accounts, {});
   // `actor` is the account that caused the joins, if any. If there is none and a single account joins, make
-  // the joining account the event's author. Clients then show that the account joined, rather than that it
-  // was added.
+  // the joining account the event's author, as if that account had joined by itself.
   const AccountId author = actor.is_none() && accounts.size() == 1 ? accounts.front() : actor;
   record_event({.author = author,
                 .payload = EventRecord::RoomPayload{room.id, MemberChange::add, std::move(accounts)}});

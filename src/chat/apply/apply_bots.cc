@@ -138,8 +138,8 @@ CommandResult CommandExecutor::apply(const SetBotRoom& command) {
   }
   append_bot_audit_entry(command.remove ? AuditAction::removed_bot_from_room : AuditAction::added_bot_to_room,
                          actor, command.bot, command.room.value());
-  // If the command comes from the operator, who has no account, the bot is recorded as the event's author.
-  // Clients then show that the bot joined or left.
+  // If the command comes from the operator, who has no account, the bot is recorded as the event's author,
+  // as if the bot had joined or left by itself.
   record_event({.author = actor.is_none() ? command.bot : actor,
                 .request_id = actor.is_none() ? base::RequestId{} : command.request.id,
                 .payload = EventRecord::RoomPayload{

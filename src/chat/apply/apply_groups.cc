@@ -9,8 +9,8 @@
 namespace parley::chat {
 
 // Returns a name such as "ann, bob, cat". Account names are lower-case ASCII, so the result is also its own
-// normalized form. The group's id is appended if the list is too long, or if the caller has another group
-// with the same list, which happens when a deleted account's name is registered again.
+// normalized form. The group's id is appended if the list has to be shortened, or if the caller has another
+// group with the same list, which happens when a deleted account's name is registered again.
 std::string CommandExecutor::group_name(const Room& group, AccountId caller) {
   std::vector<std::string> names;
   for (const AccountId account : group.group_accounts) {

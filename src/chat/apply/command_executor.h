@@ -171,16 +171,16 @@ class CommandExecutor {
   [[nodiscard]] CommandResult apply(const SendMessage& command);
   [[nodiscard]] CommandResult apply(const MarkRead& command);
   [[nodiscard]] CommandResult apply(const DeleteMessages& command);
-  // Hides a direct message from `account`, and erases the message if it is already hidden from the other
-  // account in the conversation. Returns true if the message was a direct message that `account` could see.
+  // Hides a direct message from `account`, and erases the message if no other account can see it. Returns
+  // true if the message was a direct message that `account` could see.
   [[nodiscard]] bool delete_from_view(const MessageLocation& location, AccountId account);
   [[nodiscard]] CommandResult send_to_room(const SendMessage& command);
   // Inserts the rows of a new message. `thread` is the first message of its thread, if any. Returns the
   // message in the form that its event needs.
   [[nodiscard]] Message insert_message(const SendMessage& command, ConversationId conversation, Lane lane,
                                        const std::optional<MessageRow>& thread);
-  // Stores the details of a new message (its quote, thread, mentions and files), and notifies its addressees.
-  // Returns null if the message has none of these.
+  // Stores the quote, thread and mentions of a new message, and notifies its addressees. Returns these
+  // details together with the files that attach_files() has attached, or null if the message has none.
   [[nodiscard]] SharedDetails insert_details(const SendMessage& command, const MessageLocation& location,
                                              const std::optional<MessageRow>& thread);
   // erase_message() erases a direct message's own row, and leaves the message's details to a later Sweep,
