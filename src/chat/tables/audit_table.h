@@ -1,4 +1,5 @@
-// AuditTable holds the audit log, which records logins, changes to accounts and what admins did.
+// AuditTable holds the audit log, which records logins, changes to accounts and what admins did. Each entry
+// belongs to one of three categories: admin actions, user actions and failed logins.
 //
 // The table exists from state format 2 on. Private to chat, and used only on the thread that owns the Store.
 #pragma once

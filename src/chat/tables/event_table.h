@@ -1,7 +1,7 @@
 // EventTable stores recent events, so that they can be replayed to a watch that resumes. It does not store
-// MessageSent events, which are rebuilt from the message rows. The table is bounded and replicated, so a
-// replay reaches equally far back on every node. Private to chat, and used only on the thread that owns the
-// Store.
+// MessageSent events, which are rebuilt from the message rows, or SessionsEnded events, which are never
+// replayed. The table is bounded and replicated, so a replay reaches equally far back on every node. Private
+// to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <optional>

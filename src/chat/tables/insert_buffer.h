@@ -1,8 +1,9 @@
 // InsertBuffer holds a table's new rows in memory, so that one INSERT statement can write many of them.
 //
-// The table's own class flushes the buffer before any statement whose result could depend on the buffered
-// rows, and the state machine flushes it before each commit. SQL in other classes, such as ErasureTable, does
-// not see the buffered rows. Private to src/chat. Used only on the thread that uses the table.
+// If a result could depend on the buffered rows, the table's own class either flushes the buffer first or
+// searches the buffer in memory. The state machine flushes the buffer before each commit. SQL in other
+// classes, such as ErasureTable, does not see the buffered rows. Private to src/chat. Used only on the thread
+// that uses the table.
 #pragma once
 
 #include <algorithm>

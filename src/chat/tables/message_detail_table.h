@@ -25,7 +25,7 @@ struct MessageDetailRow {
   std::int64_t edited_at_unix_ms = 0;
   bool is_retracted = false;
   // The conversation in which the message is pinned, or none if it is not pinned. In the SQL table, this
-  // column has a second use: the value -1 means that the row belongs to an erased message (see
+  // column has a second use: the value -1 means that the row belongs to a deleted direct message (see
   // mark_orphaned()).
   ConversationId pinned_in;
   std::string mentioned;  // The message's mentions as encoded by StoredMentions::encode(), or empty.
@@ -53,9 +53,9 @@ class MessageDetailTable {
   // Erases the details with the edit history, the caption and the reactions. Returns the number of rows
   // deleted.
   std::size_t erase(MessageId message);
-  // Marks the details of an erased message as orphaned, so that a later Sweep erases them. They are not
-  // erased at once, because a message can have hundreds of reactions, and one command may do only a bounded
-  // amount of work (rule 9). Returns the number of rows changed.
+  // Marks the details of a deleted direct message as orphaned, so that a later Sweep erases them. They are
+  // not erased at once, because a message can have hundreds of reactions, and one command may do only a
+  // bounded amount of work (rule 9). Returns the number of rows changed.
   std::size_t mark_orphaned(MessageId message);
   // Returns a message whose details are orphaned, or none if there is no such message. The result is cached.
   [[nodiscard]] MessageId first_orphaned();

@@ -16,7 +16,7 @@ namespace parley::chat {
 
 struct ActivityRow {
   AccountId account;
-  Position order;
+  Position order;  // The position by which the account's items are sorted.
   // Whether the item is for a followed thread, as opposed to a mention or a quote. A thread's item can have
   // the same `order` as the item for a mention in a reply, and the same `message` as the item for a mention
   // in the first message. Lookups by `order` or `message` therefore also need this flag.

@@ -15,8 +15,8 @@
 
 namespace parley::chat {
 
-// A message has expired if it was sent before `unix_ms`, or if its id is below `id`. With the default values,
-// no message has expired.
+// A message has expired if its send time and the time in its request id are both before `unix_ms`. It has
+// also expired if its id is below `id`. With the default values, no message has expired.
 struct ExpiryBounds {
   std::int64_t unix_ms = INT64_MIN;
   MessageId id;  // Lets a message expire even if a wrong clock dated it in the future.
