@@ -29,7 +29,7 @@ class Accounts {
   // Also gives `directory` a callback that finds out whether a person already has an account. Call this
   // before the export is read.
   [[nodiscard]] Status attach_to(Directory& directory);
-  // Call the next three functions after the export has been read.
+  // Call the next four functions after the export has been read.
   //
   // Fails if a call to the destination failed while the export was being read.
   [[nodiscard]] const Status& lookup_status() const { return lookup_status_; }
@@ -78,7 +78,8 @@ class Accounts {
   std::map<std::string, ExistingAccount> existing_;     // By account name.
   std::map<std::string, chat::ImportedItem> imported_;  // The people of earlier imports, by Person::key.
   std::map<std::string, chat::AccountId> linked_;       // The people whom this import links, by Person::key.
-  // Maps a user name in the export to that person's account, which may since have been deleted.
+  // The accounts of the people in `imported_` and `linked_`, by their user name in the export. An account
+  // from an earlier import may since have been deleted.
   std::map<std::string, MatchedAccount> matched_;
   // The user names of the export's people who have no account yet, and whose name already belongs to an
   // existing account. Names are compared after to_account_characters(). Bots and people with Role::unlisted

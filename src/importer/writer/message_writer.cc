@@ -37,8 +37,9 @@ std::size_t weight_of(const Message& message) {
 }
 
 // Returns a checksum of what can change after a message was sent: the time of its last edit, its pin, its
-// retraction and its reactions. The text is left out, because the importer writes names into the text when it
-// converts mentions. A renaming would therefore make an unedited message look changed.
+// retraction and the number of reactions with each emoji. The text is left out, because the importer writes
+// names into the text when it converts mentions. A renaming would otherwise make an unedited message look
+// changed.
 //
 // The result is 0 for a message without edits, pin, retraction or reactions. That saves space, because SQLite
 // needs no bytes for the value 0.

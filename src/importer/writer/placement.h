@@ -33,9 +33,9 @@ class Placement {
   // Locks a part that can take the messages from `first_new` on, and creates such a part if necessary. That
   // part is then the last of parts(). `first_new` is the first message that is not imported yet.
   [[nodiscard]] Status lock_for(const Message& first_new);
-  // Creates the conversation for a source conversation that has no messages. If the destination already has
-  // a conversation with the same name or accounts, nothing is created. The import then uses the existing
-  // conversation if can_be_taken_over() allows that.
+  // Creates the conversation for a source conversation that has no messages to import. If the destination
+  // already has a conversation with the same name or accounts, nothing is created. The import then uses the
+  // existing conversation if can_be_taken_over() allows that.
   [[nodiscard]] Status create_empty();
 
   [[nodiscard]] const std::vector<Part>& parts() const { return parts_; }

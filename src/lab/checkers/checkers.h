@@ -1,6 +1,6 @@
 // Checks a history against the five correctness properties below, which the lab calls promises. The checkers
 // identify a message by its text. The epilogue is the last part of a run: the simulator repairs all faults,
-// and then the clients make the final reads. A final replica is the content of one server's database after
+// and then one client makes the final reads. A final replica is the content of one server's database after
 // the epilogue.
 //
 // nothing_lost    If a message was acknowledged, at least one final read succeeds, and each successful final
