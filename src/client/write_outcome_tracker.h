@@ -4,7 +4,8 @@
 // 1. Once an attempt's outcome is unknown, the write's outcome normally stays unknown even if a later attempt
 //    is refused, because the earlier attempt may have taken effect. Only two kinds of refusal make the
 //    write's outcome known:
-//    - The refusal is the result of applying a log entry (Error::is_final()).
+//    - The refusal is a final verdict of the state machine (Error::is_final()), other than
+//      REQUEST_ID_FORGOTTEN.
 //    - The refusal says that the request id belongs to another request.
 // 2. The request id is replaced only if it is certain that nothing was executed under the old id.
 //
@@ -35,8 +36,8 @@ class WriteOutcomeTracker {
       : unknown_(previously_unknown), own_id_unix_ms_(own_id_unix_ms) {}
 
   [[nodiscard]] RetryDecision on_error(const AttemptError& attempt);
-  // Handles REQUEST_ID_REUSED. A different request already has this id, so this write was never executed and
-  // never will be.
+  // Handles an error which proves that a different request already has this id (see
+  // RequestIdField::is_taken_by_another_request()). This write was then never executed and never will be.
   [[nodiscard]] RetryDecision on_request_id_reused(const base::Error& error);
 
   [[nodiscard]] bool is_unknown() const { return unknown_; }

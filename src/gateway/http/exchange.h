@@ -37,8 +37,8 @@ struct StreamEnd {
 // Everything that a connection needs to send a streaming response.
 struct StreamStart {
   Response head;
-  // The outbox must call Exchange::wake() whenever it gets a message. An outbox that open_outbox() created
-  // does so.
+  // The outbox's wake-up callback must lead to a call of Exchange::wake(). An outbox from open_outbox() has
+  // such a callback.
   std::shared_ptr<service::Outbox> outbox;
   // Encodes a message as an HTTP chunk. Unused if the outbox has its own encoder.
   std::function<SharedBytes(std::string)> encode;
@@ -69,7 +69,8 @@ class Exchange {
   virtual void wake() = 0;
 };
 
-// Creates the outbox for a streaming response. Adding to the outbox schedules `exchange->wake()` on `loop`.
+// Creates the outbox for a streaming response. Adding to the outbox schedules `exchange->wake()` on `loop`,
+// unless a wake-up is already pending.
 [[nodiscard]] std::shared_ptr<service::Outbox> open_outbox(const std::shared_ptr<Exchange>& exchange,
                                                            const std::shared_ptr<EventLoop>& loop,
                                                            std::size_t max_messages,

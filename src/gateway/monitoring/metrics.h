@@ -1,6 +1,7 @@
 // Metrics renders the node's metrics in the Prometheus text format. docs/reference/metrics.md lists them. The
-// counts and durations of unary calls are recorded as the calls finish, whichever dialect the calls use. All
-// other values are sampled at each scrape. The object must outlive the service and the gateway. Thread-safe.
+// counts and durations of the unary calls that reach the service are recorded as the calls finish, whichever
+// dialect the calls use. All other values are sampled at each scrape. The object must outlive the service and
+// the gateway. Thread-safe.
 #pragma once
 
 #include <chrono>

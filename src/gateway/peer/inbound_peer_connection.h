@@ -16,8 +16,9 @@
 
 namespace parley::gateway {
 
-// Logs problems with inbound connections, and writes each distinct log line only once. The number of lines
-// per minute is limited too, because any host can connect and trigger an unlimited number of distinct lines.
+// Logs problems with inbound connections through PeerContext::log_once(), which skips repeated lines. This
+// class also limits the number of lines per minute, because any host can connect and trigger an unlimited
+// number of distinct lines.
 class InboundProblemLog {
  public:
   void report(PeerContext& context, const PeerLogLine& line);

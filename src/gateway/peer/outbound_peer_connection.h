@@ -4,7 +4,8 @@
 //
 // One attempt can open two sockets, one after the other. Unless this node requires TLS, the first socket uses
 // plaintext frames. If the peer's response shows that the peer needs TLS, or the gRPC wire of releases 0.1.1
-// and 0.1.2, the attempt connects again with that protocol. Used only on the network thread.
+// and 0.1.2, the attempt connects again with that protocol. Switching to TLS requires a certificate manager.
+// Used only on the network thread.
 #pragma once
 
 #include <cstdint>
@@ -50,7 +51,8 @@ class OutboundPeerConnection final : public PeerWire::Owner,
   // replacement sends no queued messages until take_over() is called on it.
   [[nodiscard]] std::shared_ptr<OutboundPeerConnection> create_replacement() const;
   void take_over();
-  // Stops sending, and ends the connection once the peer has read what was sent.
+  // Stops sending, and ends the connection once the peer has read what was sent, or at the latest after
+  // `handshake_timeout`.
   void finish();
 
   // These methods implement PeerWire::Owner.

@@ -44,9 +44,9 @@ struct PeerContext {
   // plaintext connection is never retired.
   [[nodiscard]] bool is_retired_ca(const std::string& fingerprint) const;
   // Decides whether to accept a peer's Hello, on an incoming or an outgoing connection. Returns the reason if
-  // the peer is rejected. During a CA rotation, a peer that has no cluster id and is not in `members` is
-  // always rejected, because such a peer is a new node, which would not have the new CA. In all other cases
-  // `handler` decides.
+  // the peer is rejected. During a CA rotation and just before one, a peer that has no cluster id and is not
+  // in `members` is always rejected, because such a peer is a new node, which would not have the new CA. In
+  // all other cases `handler` decides.
   [[nodiscard]] std::expected<void, std::string> admit(const node::Hello& peer) const;
   // The next two methods log a line, unless that line is already in `logged_lines`. That set is cleared when
   // it grows too large, so a line can be logged again later.

@@ -140,7 +140,7 @@ void PeerTransport::start(node::Hello hello, node::PeerHandler& handler) {
 }
 
 // Closes all peer connections and the peer port. When this returns, every task that was posted to the event
-// loop earlier has run, and the loop holds no further task of this transport.
+// loop earlier has run, and so have the tasks that closing the connections has posted.
 void PeerTransport::stop() {
   if (std::exchange(state_->stopped, true) || !state_->started) {
     return;
