@@ -69,7 +69,8 @@ class Dialect {
 // gets a gRPC status. Any other client gets the HTTP `status` with a JSON error body.
 [[nodiscard]] Response rejection_response(const Request& head, unsigned status, const base::Error& error);
 
-// Returns true if the request is native gRPC, which browsers cannot send. gRPC-Web does not count.
+// Returns true if the request is native gRPC: it has a gRPC content type (not gRPC-Web), uses HTTP/2, and has
+// no Origin header. A call from a browser does not count, because the browser adds that header.
 [[nodiscard]] bool is_native_grpc(const Request& request);
 
 // Returns the message size from the envelope header at the start of the body. Returns nullopt if the content

@@ -21,7 +21,7 @@ struct RpcMethod {
   std::string_view name;
   service::MethodKind kind = service::MethodKind::unary;
   bool is_write = false;
-  bool accepts_operator = false;  // True if the service needs to know that the caller is the operator.
+  bool accepts_operator = false;  // True if the service needs to know whether the caller is the operator.
   bool is_audited = false;        // True if the service needs the caller's address and user agent.
   service::MethodId id;           // Unset for the methods of the health protocol.
   // Protobuf prototypes of the request and response messages.

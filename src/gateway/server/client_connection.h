@@ -33,8 +33,8 @@ class ClientConnection {
   // Begins a graceful shutdown. An HTTP connection stops accepting requests, and closes once it has answered
   // the requests in progress. Other connections close at once.
   virtual void drain() = 0;
-  // Returns true if one of the connection's timeouts has expired. The Listener polls this method, and calls
-  // on_timer() when the result is true. on_timer() handles that timeout, usually by closing the connection.
+  // Returns true if a timeout has expired, or if other timed work is due, such as sending a PING. The
+  // Listener polls this method, and calls on_timer() to handle the timeout or do that work.
   [[nodiscard]] virtual bool is_timer_due(Time now) const = 0;
   virtual void on_timer(Time now) = 0;
 };

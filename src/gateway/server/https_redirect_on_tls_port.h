@@ -18,7 +18,7 @@ namespace parley::gateway {
 // Returns true if the path or an Authorization header shows that a plaintext request comes from a monitoring
 // tool, an API client or a webhook's sender. Such a request must get an error instead of a redirect, for two
 // reasons:
-// - Monitoring tools treat a redirect as success, so a health check would succeed even on an unhealthy node.
+// - Some monitoring tools treat a redirect as success, so they would report an unhealthy node as healthy.
 // - An API client that follows redirects would seem to work, but would keep sending each request to the
 //   http:// address first, with its token in plaintext.
 [[nodiscard]] bool is_from_program(const Request& request);

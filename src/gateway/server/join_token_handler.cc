@@ -82,8 +82,8 @@ class JoinTokenHandler final : public ClientConnection,
       if (got.has_ended) {
         self->close();
       } else if (got.bytes == 0) {
-        // Nothing was read, so keep waiting for a disconnect. If the machine had sent extra bytes after its
-        // request, the handler would stop checking for a disconnect.
+        // Nothing was read, so keep waiting for a disconnect. The handler stops this check if the machine
+        // sends extra bytes after its request.
         self->close_when_machine_disconnects();
       }
     });

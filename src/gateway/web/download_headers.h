@@ -19,8 +19,8 @@ struct DownloadRequest {
   chat::FileId id;              // None if the path contains no valid file id.
   std::string ticket;           // From the query. A file link has it instead of an Authorization header.
   bool force_download = false;  // True if the query has the parameter "download".
-  // True if the query contains "room_preview". The caller may then also read a file from a public room that
-  // it has not joined. See GetFileRequest in api.proto.
+  // True if the query has the parameter "room_preview" without a value. The caller may then also read a file
+  // from a public room that it has not joined. See GetFileRequest in api.proto.
   bool room_preview = false;
   std::string range;
   // The conditional headers of RFC 9110, section 13.1. Those that compare dates are left out, because a file
@@ -39,8 +39,8 @@ struct DownloadHead {
 };
 [[nodiscard]] DownloadHead make_download_head(const DownloadRequest& download,
                                               const chat::FileMetadata& file);
-// Removes the charset from the Content-Type of a text file that is not UTF-8, so that the browser detects the
-// encoding. `first_bytes` is the start of the file.
+// Removes the charset from the Content-Type of a text file that does not begin with valid UTF-8, so that the
+// browser detects the encoding. `first_bytes` is the start of the file.
 void correct_charset(Response& head, std::string_view first_bytes);
 
 }  // namespace parley::gateway
