@@ -20,7 +20,7 @@ std::string lay_out(const Json& attachment) {
   return std::move(writer).finish().text;
 }
 
-// Returns true if `markdown` has several lines, or may be a heading, a quote or a list item.
+// Returns true if `markdown` has several lines, or may be a heading, a quote or a bulleted list item.
 bool needs_own_line(std::string_view markdown) {
   const std::string_view first_word = markdown.substr(0, markdown.find(' '));
   return markdown.contains('\n') || first_word.find_first_not_of("#>-*") == std::string_view::npos;

@@ -70,9 +70,10 @@ class MattermostExportReader {
     return {};
   }
 
-  // Makes the rooms of a closed team private, unless every person with an enabled account is in that team. A
-  // team is closed if joining it requires an invitation. In Mattermost, a public channel is public only
-  // within its team. Parley has no teams, so a public room would also be open to people outside the team.
+  // Makes the rooms of a closed team private, unless all of the export's enabled users, apart from bots, are
+  // in that team. A team is closed if joining it requires an invitation. In Mattermost, a public channel is
+  // public only within its team. Parley has no teams, so a public room would also be open to people outside
+  // the team.
   void hide_rooms_of_closed_teams() {
     Directory& directory = history_.directory();
     for (const auto& [name, team] : teams_) {

@@ -166,8 +166,8 @@ std::int64_t time_member_us(const Json& post, const char* name) {
 }
 
 // Mattermost stores the post of a webhook or of a slash command under the user who set up the webhook or ran
-// the command. In a channel, the import attributes such a post to a bot instead. In a direct conversation,
-// the user remains the author, because such a conversation cannot have a third author.
+// the command. In a channel, the import attributes such a post to a bot instead. In a direct conversation or
+// a group, the user remains the author, because the bot is not one of its participants.
 PersonId author_of_post(const Json& post, const PostContext& context, Directory& directory) {
   const PersonId user = directory.find_or_add_person(text_member(post, "user"));
   const Json& props = member(post, "props");
