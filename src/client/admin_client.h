@@ -1,10 +1,11 @@
 // AdminClient sends an operator's requests to the node on this machine, over the admin socket in the node's
 // data folder. No token is needed, because any process that can open the socket counts as the operator.
-// Unlike Client, AdminClient never retries a call that may have taken effect. It does retry a refused call in
-// two cases. First, it retries for up to 5 seconds while a node that has just started is not part of a
-// cluster yet. Second, if `waits_for_leader` is set, it retries while there is no leader. Both kinds of retry
-// end after half of the call's timeout at the latest. Each call blocks. Several threads may make calls at
-// once.
+// Each call blocks. Several threads may make calls at once.
+//
+// Unlike Client, AdminClient never retries a call that may have taken effect. It retries a refused unary
+// call, for at most half of the call's timeout, in two cases:
+// - The node is not part of a cluster yet. These retries last for at most 5 seconds.
+// - There is no leader, and `waits_for_leader` is set.
 #pragma once
 
 #include <chrono>
@@ -39,7 +40,8 @@ class AdminClient {
   AdminClient& operator=(AdminClient&&) noexcept;
 
   // Calls the write method that the type of `request` selects. If the method takes a request id and `request`
-  // has none, generates an id. If the outcome is unknown, the result contains the request id, and the caller
+  // has none, generates an id. If the node rejects that id because this machine's clock is wrong, retries
+  // once with a new id. An Unknown result contains the request id, if the method takes one, and the caller
   // can retry safely with that id. For an admin operation, use run_operation() instead.
   template <class Response>
   WriteOutcome<Response> write(auto request, const AdminCallOptions& call) {

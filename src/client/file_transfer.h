@@ -1,8 +1,8 @@
 // Uploads and downloads a file's contents. Each chunk is a separate call, which can fail over to any node,
-// and a few chunks are in flight at once.
+// and up to 16 chunks are in flight at once.
 //
-// Both functions block. `source` and `sink` run on the caller's thread. `call.on_retry` can run on any
-// thread, and on several at once.
+// upload() and download() block. `source` and `sink` run on the caller's thread. `call.on_retry` can run on
+// any thread, and on several at once.
 #pragma once
 
 #include <cstdint>

@@ -13,8 +13,7 @@ namespace {
 using std::chrono::milliseconds;
 
 // The delay before the first probe, measured from the time at which the watched node's data was last known to
-// be up to date. An election is shorter than this period, so an election alone does not move a watch to
-// another node.
+// be up to date. A normal election is shorter than this period, and so does not move a watch to another node.
 constexpr milliseconds kGracePeriod{3'000};
 // A watch tries to leave even a writable node once the node's data is this old. For example, a node with a
 // stalled disk still forwards writes to the leader, but sends no events for them. The watch moves only to a

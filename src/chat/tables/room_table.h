@@ -42,9 +42,9 @@ class RoomTable {
   [[nodiscard]] static std::string group_key(const std::string& name_key) { return "\t" + name_key; }
   // Returns the newest of the member's groups whose normalized name is `key`, or none.
   [[nodiscard]] RoomId find_group_by_key(const std::string& key, AccountId member);
-  // Returns a group with this key of which `account` is a member or, if there is none, the room with this
-  // key. Groups take precedence, so that nobody can divert a group's messages by creating a room with the
-  // same name.
+  // Looks up the normalized name `key`, first among the groups of which `account` is a member, and then among
+  // the rooms that are not groups. Groups take precedence, so that nobody can divert a group's messages by
+  // creating a room with the same name.
   [[nodiscard]] RoomId find_by_key_for(const std::string& key, AccountId account);
   // Returns, in id order, the rooms that `account` can see: every public room, and each private room of which
   // the account is a member.

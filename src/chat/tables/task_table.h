@@ -83,7 +83,7 @@ class TaskTable {
   // files that were sent in messages. The result is also true while a `rename_groups` task is queued for a
   // renamed account, because an erasure uses the same kind of task.
   [[nodiscard]] bool is_erasing();
-  // Whether any task of the account's erasure remains.
+  // Whether the erasure of `account`, which must be an erased account, is still in progress.
   [[nodiscard]] bool has_erasure_of(AccountId account);
   // Replaces any task of the same kind and subject. Does nothing in a state before format 4.
   void put(const Task& task);
