@@ -76,8 +76,8 @@ class ClusterModel {
   [[nodiscard]] CanonicalState canonical(const ClusterState& state);
 
   // Reductions::term_order assumes that the steps of any run can be sorted by term. If the search has found a
-  // step for which that does not hold, the reduction is unsound, and this returns a description of the first
-  // such step.
+  // step for which that does not hold, the reduction is unsound, and this returns the reason, such as
+  // "a node's term decreases".
   [[nodiscard]] const std::optional<std::string>& term_disorder() const { return term_disorder_; }
 
   [[nodiscard]] const Bounds& bounds() const { return bounds_; }

@@ -22,8 +22,7 @@ namespace parley::lab::model_checker {
 // A node's *key* holds the parts of the node's state that decide its future behaviour. The search treats two
 // node states with the same key as the same state. The key leaves out ticks and timers, because no timer
 // expires by itself in the model. It also leaves out the random generator, which chooses the election
-// timeouts. In the key, storage batches are numbered relative to the oldest unsynced batch, so that their
-// absolute numbers make no difference.
+// timeouts. The key lists the unsynced storage batches in order, and leaves out their numbers.
 struct NodeKey {
   // The term, and the parts that a new term does not reset: the log in memory and on disk, the commit index
   // and the unsynced batches.

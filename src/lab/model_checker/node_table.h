@@ -2,7 +2,7 @@
 // runs only for a new pair of node state and input, even if many cluster states contain that node state. Not
 // thread-safe.
 //
-// The table also verifies that the core is symmetric, which means that its behaviour does not depend on the
+// The table also checks whether the core is symmetric, which means that its behaviour does not depend on the
 // node ids. The table computes each transition under every permutation in the Symmetry, and compares the
 // results. Symmetry reduction is sound as long as asymmetry() is empty.
 #pragma once

@@ -29,7 +29,7 @@ class LineConnection : public std::enable_shared_from_this<LineConnection> {
   struct Handlers {
     // Returning an error closes the connection with that problem.
     std::function<LineResult(LineConnection& connection, std::string_view line)> on_line;
-    // `problem` is set if the other side sent malformed input, rather than just being unreachable.
+    // `problem` is set only if `on_line` returned an error, or if a received line was too long.
     std::function<void(const std::optional<std::string>& problem)> on_closed;
   };
 

@@ -22,7 +22,7 @@ inline constexpr std::uint32_t kMaxServerId = 99;
 [[nodiscard]] ServerList default_servers();
 
 // Parses a list such as "1=alpha:7601, 2=beta:7601". An item without "ID=" gets the id that follows the
-// previous item's id, and the first id is 1. The error is a message for the user.
+// previous item's id, or 1 if it is the first item. The error is a message for the user.
 [[nodiscard]] std::expected<ServerList, std::string> parse_server_list(std::string_view text);
 [[nodiscard]] std::string format_server_list(const ServerList& servers);
 
