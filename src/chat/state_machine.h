@@ -50,7 +50,7 @@ class StateMachine {
   // Returns the position of the last applied entry, even if commit() has not been called for it yet. Entries
   // must be applied in order and without gaps.
   [[nodiscard]] Position applied() const;
-  // Returns the last position that a completed, synced checkpoint has written to the state file. Log
+  // Returns the last position that a checkpoint has made durable, in the state file or in SQLite's WAL. Log
   // compaction must not go beyond this position (rule 7).
   [[nodiscard]] Position checkpointed() const;
 
@@ -116,7 +116,7 @@ class StateMachine {
   // Returns the size of the unused pages in the file. Deleting rows frees pages for reuse, but does not
   // shrink the file.
   [[nodiscard]] std::uint64_t reusable_bytes() const;
-  // Whether any connection has read a page with a wrong checksum from the state file.
+  // Whether any connection has read a page with a wrong checksum from the state file or SQLite's WAL.
   [[nodiscard]] bool is_damaged() const;
 
   // Returns the state hash as of applied(), in constant time. Returns nullopt while the hash is unknown, for

@@ -27,8 +27,9 @@ struct SearchHit {
 
 class SearchIndex {
  public:
-  // The limit on a shard's estimated size in the file. Larger shards take longer to purge (0.8 s at this
-  // size), and smaller ones waste space, because each shard stores its own copy of the common words.
+  // The estimated size at which a shard (see search_shards.h) is full and a new one is started. Larger shards
+  // take longer to purge (0.8 s at this size), and smaller ones waste space, because each shard stores its
+  // own copy of the common words.
   static constexpr std::size_t kShardBytes = 2UL * 1024 * 1024;
   // The time limit for finding one page of search results.
   static constexpr std::chrono::milliseconds kPageTime{2'000};

@@ -1,6 +1,6 @@
-// TermFilter is a Bloom filter of the terms in one shard of the search index. A search uses it to skip the
-// shards that cannot have a match. The filter never misses a term that it was built from. For other terms,
-// its false positive rate is about one in 800. The filter takes 14 bits for each term.
+// TermFilter is a Bloom filter of the words and tags in one shard of the search index. A search uses it to
+// skip the shards that cannot have a match. The filter never misses a term that it was built from. For other
+// terms, its false positive rate is about one in 800. The filter takes 14 bits for each term.
 //
 // Filters are stored in the index file, so a change to the hash or to the layout of the bits needs a new
 // kIndexVersion in search_index.cc. Private to src/chat. Thread-safe.

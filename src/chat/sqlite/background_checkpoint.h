@@ -1,6 +1,7 @@
 // Checkpoints the state on a separate connection. A checkpoint can write thousands of pages and sync several
-// times, so the state machine runs large checkpoints on a background thread, where they delay no response.
-// Private to src/chat. Any thread may call this, but only one checkpoint of a state may run at a time.
+// times, so the state machine runs large checkpoints on a background thread while it continues to apply
+// entries. Private to src/chat. Any thread may call this, but only one checkpoint of a state may run at a
+// time.
 #pragma once
 
 #include <optional>
