@@ -1,5 +1,6 @@
 // GapTracker measures outages as clients see them. A gap is a period in which no operation was acknowledged
-// although one was due or in flight. Passive and not thread-safe.
+// although one was due or in flight. If that operation fails, the gap continues until the next
+// acknowledgement. Passive and not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -24,7 +25,7 @@ class GapTracker {
   explicit GapTracker(Time start, std::chrono::nanoseconds threshold = std::chrono::nanoseconds::max())
       : gap_start_(start), threshold_(threshold) {}
 
-  // Records that an operation has been due since `since`. If no other operation was pending, the idle time
+  // Records that an operation has been due since `since`. Unless a gap is already going on, the idle time
   // before `since` does not count as a gap.
   void on_due(Time since) {
     if (!std::exchange(is_waiting_, true)) {

@@ -21,7 +21,7 @@ namespace parley::load {
 inline constexpr std::chrono::milliseconds kDefaultSilenceLimit{6'000};
 
 struct WatcherPoolOptions {
-  // The addresses of the nodes. Each may name any port of its node that serves HTTP. The streams start
+  // The addresses of the nodes. Each must name a port that serves the API over HTTP/1.1. The streams start
   // evenly spread over the nodes. A stream that loses its connection moves to a random other node.
   std::vector<base::Address> servers;
   std::optional<tls::Trust> tls;

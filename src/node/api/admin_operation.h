@@ -23,8 +23,8 @@ struct AddNode {
 
 struct RemoveNode {
   base::NodeId id;
-  // Removes the node even if the remaining voters could not tolerate another failure. A removal that leaves
-  // no reachable majority is always refused, because it could not be committed.
+  // Removes the node even if the cluster tolerates a failure now, but would tolerate none afterwards. A
+  // removal that leaves no reachable majority is always refused, because it could not be committed.
   bool force = false;
   bool operator==(const RemoveNode&) const = default;
 };
@@ -96,12 +96,12 @@ enum class AdminRefusal : std::uint8_t {
   not_member,             // No member has this id (remove, replace, transfer).
   still_alive,            // The node is reachable and still has its log (replace).
   only_voter,             // No voter would be left (remove).
-  loses_majority,         // Too few of the remaining voters are reachable (remove, replace).
+  loses_majority,         // Too few remaining voters are reachable and caught up (remove, replace).
   loses_fault_tolerance,  // One more failure would stop the cluster. `force` overrides this (remove).
   not_a_voter,            // The target is a learner (transfer).
   behind,                 // The target has not caught up (transfer).
   not_eligible,           // The target reports that it is not eligible to lead (transfer).
-  none_eligible,          // No suitable voter is eligible to lead (transfer).
+  none_eligible,          // No other voter is reachable, caught up and eligible to lead (transfer).
   change_in_progress,     // Too many admin operations are in progress, or an earlier change took too long.
   cannot_commit,          // The operation could not start in time, for example for lack of a majority.
   older_release,          // A member does not support state comparison, or its release is unknown (verify).

@@ -168,8 +168,8 @@ struct NodeStatus {
   // this node's log does not list this node. It is also 0 while any other member has sent no Hello since this
   // node started.
   std::uint32_t newest_common_command = 0;
-  // The same as `newest_common_command`, except that a member is ignored if it has sent no Hello since this
-  // node started.
+  // Like `newest_common_command`, but ignores the members that have sent no Hello since this node started.
+  // This value is computed even while the configuration does not list this node.
   std::uint32_t newest_common_command_of_seen = 0;
   std::uint64_t acknowledged_writes = 0;
   std::uint64_t log_writes = 0;                  // Synced log writes since this node started.
