@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "base/limits.h"
+#include "base/text/quotation_marks.h"
 #include "chat/model/account_names.h"
 #include "chat/model/text_normalization.h"
 #include "chat/search/search_words.h"
@@ -17,15 +18,11 @@ namespace {
 // Also, pair_term() in search_terms.cc needs the first 3 bytes of a word.
 constexpr std::size_t kMinPrefixBytes = 3;
 
-// The characters that count as quotation marks. Phones insert the typographic marks in place of the ASCII
-// mark.
-constexpr auto kQuotationMarks = std::to_array<std::string_view>({"\"", "“", "”", "„", "«", "»"});
-
 // Returns the length in bytes of the quotation mark at the start of `text`, or 0 if there is none.
 std::size_t quotation_mark_length(std::string_view text) {
-  const auto* const mark =
-      std::ranges::find_if(kQuotationMarks, [text](std::string_view each) { return text.starts_with(each); });
-  return mark == kQuotationMarks.end() ? 0 : mark->size();
+  const auto* const mark = std::ranges::find_if(
+      base::kQuotationMarks, [text](std::string_view each) { return text.starts_with(each); });
+  return mark == base::kQuotationMarks.end() ? 0 : mark->size();
 }
 
 // Replaces the special whitespace of pasted text with spaces.

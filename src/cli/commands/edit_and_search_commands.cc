@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <memory>
 
 #include "base/text/ascii_case.h"
+#include "base/text/quotation_marks.h"
 #include "base/text/terminal_escaping.h"
 #include "cli/args/input_validation.h"
 #include "cli/args/value_parsers.h"
@@ -130,9 +130,8 @@ std::string restore_quotes(const std::string& word) {
   const bool is_filter = word.starts_with("in:") || word.starts_with("from:");
   const std::string keyword = word.substr(0, is_filter ? word.find(':') + 1 : 0);
   const std::string text = word.substr(keyword.size());
-  const auto has = [&text](const char* part) { return text.contains(part); };
-  if (!has(" ") || std::ranges::any_of(std::array{"*", "\"", "“", "”", "„", "«", "»"}, has) ||
-      contains_filter(text)) {
+  const auto has = [&text](std::string_view part) { return text.contains(part); };
+  if (!has(" ") || has("*") || std::ranges::any_of(base::kQuotationMarks, has) || contains_filter(text)) {
     return word;
   }
   return fmt::format("{}\"{}\"", keyword, text);
