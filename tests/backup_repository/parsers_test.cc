@@ -47,6 +47,13 @@ TEST(S3CredentialsFile, AcceptsTheUsualForms) {
   }
 }
 
+TEST(S3CredentialsFile, AcceptsTheCsvOfAnAwsUserWithoutAPassword) {
+  const auto credentials = parse_s3_credentials(
+      "User name,Password,Access key ID,Secret access key,Console login link\r\n"
+      "backup,,ID,se/cr+et=,https://signin.example.org/console\r\n");
+  EXPECT_TRUE(credentials == (S3Credentials{"ID", "se/cr+et=", ""}));
+}
+
 TEST(S3CredentialsFile, AcceptsTheJsonOfTheAwsCommandLine) {
   for (const char* text :
        {"{\r\n  \"AccessKey\": {\r\n    \"UserName\": \"a,b\",\r\n    \"AccessKeyId\": \"ID\",\r\n"

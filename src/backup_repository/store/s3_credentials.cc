@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <vector>
 
 #include "backup_repository/store/text.h"
@@ -57,11 +58,18 @@ std::map<std::string, S3Credentials> parse_labelled_lines(const std::vector<std:
   return profiles;
 }
 
+// Returns the fields of a CSV line, including the empty ones, so that each field stays in its column.
+std::vector<std::string_view> csv_fields(std::string_view line) {
+  return line | std::views::split(',') |
+         std::views::transform([](auto field) { return std::string_view(field); }) |
+         std::ranges::to<std::vector>();
+}
+
 S3Credentials parse_unlabelled_lines(const std::vector<std::string_view>& lines) {
   S3Credentials credentials;
   if (lines.size() == 2 && lines[0].contains(',')) {
-    const auto labels = split_at(",", lines[0]);
-    const auto values = split_at(",", lines[1]);
+    const auto labels = csv_fields(lines[0]);
+    const auto values = csv_fields(lines[1]);
     for (std::size_t i = 0; labels.size() == values.size() && i < labels.size(); ++i) {
       set_credential(credentials, labels[i], values[i]);
     }
