@@ -139,8 +139,8 @@ base::Error still_starting() {
   return base::refused(base::Code::unavailable, "STARTING", "This node is starting; try another node.");
 }
 
-// Returns the current time plus the timeout in the request's headers. Returns nullopt if the request has no
-// timeout, or is not a valid API call.
+// Returns the time at which the timeout in the request's headers expires. Returns nullopt if the request has
+// no timeout, or is not a valid API call.
 std::optional<node::Deadline> requested_deadline(const Request& request) {
   const RpcMethod* const rpc_method = find_rpc_method(request.path);
   const auto dialect = rpc_method != nullptr ? Dialect::detect(request, rpc_method->kind) : std::nullopt;
@@ -168,7 +168,8 @@ void Router::serve(const RouterTargets& targets) {
     if (!exchange) {
       continue;
     }
-    if (queued.deadline && *queued.deadline <= std::chrono::steady_clock::now()) {
+    const auto deadline = requested_deadline(queued.request);
+    if (deadline && *deadline <= std::chrono::steady_clock::now()) {
       // The client has given up, and may have sent later writes to another node. Executing the call now would
       // put it after those writes.
       exchange->respond(make_rejection(queued.request, 503, still_starting()));
@@ -212,8 +213,8 @@ void Router::handle(const std::shared_ptr<Exchange>& exchange, Request request) 
 void Router::queue_until_serving(const std::shared_ptr<Exchange>& exchange, Request request) {
   startup_queue_bytes_ += request.body.size();
   if (startup_queue_.size() < kMaxStartupQueueRequests && startup_queue_bytes_ <= kMaxStartupQueueBytes) {
-    const auto deadline = requested_deadline(request);
-    startup_queue_.push_back({.exchange = exchange, .request = std::move(request), .deadline = deadline});
+    request.queued_at = std::chrono::steady_clock::now();
+    startup_queue_.push_back({.exchange = exchange, .request = std::move(request)});
   } else {
     exchange->respond(make_rejection(request, 503, still_starting()));
   }

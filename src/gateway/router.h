@@ -68,7 +68,6 @@ class Router final : public RequestHandler {
   struct QueuedRequest {
     std::weak_ptr<Exchange> exchange;
     Request request;
-    std::optional<node::Deadline> deadline;  // Set if the client has limited the duration of its call.
   };
 
   void queue_until_serving(const std::shared_ptr<Exchange>& exchange, Request request);

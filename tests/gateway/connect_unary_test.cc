@@ -372,6 +372,25 @@ TEST_F(Connect, CallWhoseDeadlinePassesDuringStartupIsNotExecuted) {
   EXPECT_EQ(api_.node.writes(), writes_before);
 }
 
+TEST_F(Connect, WaitingForStartupDoesNotExtendTheDeadline) {
+  const User alice = api_.create_account("alice");
+  const auto starting = gateway::Gateway::listen({.listen = {"127.0.0.1", 0}, .advertise = {}, .limits = {}});
+  ASSERT_TRUE(starting);
+  const RawHttp2 client((*starting)->port());
+  const auto sent_at = std::chrono::steady_clock::now();
+  client.request(
+      1, kMessages + "SendMessage",
+      {{"content-type", kJson}, {"authorization", alice.authorization()}, {"connect-timeout-ms", "20000"}},
+      R"({"recipient":"alice","body":"hello"})");
+  client.request(3, "/healthz", {});
+  ASSERT_EQ(next_data_frame(client).stream, 3U);  // The SendMessage call has arrived too.
+  const auto arrived_by = std::chrono::steady_clock::now();
+  (*starting)->serve(*api_.service, api_.node, metrics_);
+  ASSERT_THAT(next_data_frame(client).payload, HasSubstr("hello"));
+  EXPECT_GE(api_.node.last_write_deadline(), sent_at + std::chrono::seconds(20));
+  EXPECT_LE(api_.node.last_write_deadline(), arrived_by + std::chrono::seconds(20));
+}
+
 TEST_F(Connect, HalfClosedClientStillGetsResponse) {
   auto connection = connect();
   ASSERT_TRUE(connection.request("GET", "/healthz", {}));

@@ -52,8 +52,9 @@ LocalNode::LocalNode(const std::string& folder, bool bootstrapped)
 
 LocalNode::~LocalNode() = default;
 
-void LocalNode::write(chat::Command command, node::Deadline, node::WriteCallback done) {
+void LocalNode::write(chat::Command command, node::Deadline deadline, node::WriteCallback done) {
   const std::scoped_lock lock(mutex_);
+  last_write_deadline_ = deadline;
   if (hold_) {
     held_.emplace_back([this, command = std::move(command), done = std::move(done)]() mutable {
       write_locked(command, std::move(done));

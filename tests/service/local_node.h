@@ -64,6 +64,7 @@ class LocalNode : public node::ChatNode {
   [[nodiscard]] const std::string& state_path() const { return state_path_; }
   [[nodiscard]] std::uint64_t linearizable_reads() const { return linearizable_reads_; }
   [[nodiscard]] std::uint64_t writes() const { return writes_; }
+  [[nodiscard]] node::Deadline last_write_deadline() const { return last_write_deadline_; }
   [[nodiscard]] std::uint64_t calls_to_leader() const { return calls_to_leader_; }
   [[nodiscard]] std::shared_ptr<node::ApiHandler> api_handler() const;
   [[nodiscard]] std::size_t watchers() const;
@@ -101,6 +102,7 @@ class LocalNode : public node::ChatNode {
   std::function<void()> before_next_write_;
   std::atomic<std::uint64_t> linearizable_reads_{0};
   std::atomic<std::uint64_t> writes_{0};
+  std::atomic<node::Deadline> last_write_deadline_;
   std::atomic<std::uint64_t> calls_to_leader_{0};
   std::weak_ptr<node::ApiHandler> api_handler_;
   std::atomic<std::int64_t> clock_ms_{0};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -29,7 +30,14 @@ struct Request {
   std::string body;
   HttpVersion version = HttpVersion::http_1_1;
   bool keep_alive = true;
+  // Set if the request had to wait for the node to start. The request's timeout then counts from this time.
+  std::optional<std::chrono::steady_clock::time_point> queued_at;
 
+  // Returns the time at which a timeout in the request's headers expires.
+  [[nodiscard]] std::chrono::steady_clock::time_point deadline_after(
+      std::chrono::steady_clock::duration timeout) const {
+    return queued_at.value_or(std::chrono::steady_clock::now()) + timeout;
+  }
   // Returns the value of the first header called `name` (in lower case), or an empty string if there is none.
   [[nodiscard]] std::string_view header(std::string_view name) const {
     const auto found = std::ranges::find(headers, name, &std::pair<std::string, std::string>::first);

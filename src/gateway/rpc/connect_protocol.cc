@@ -93,7 +93,7 @@ base::Result<std::optional<node::Deadline>> check_connect_headers(const Request&
     return std::unexpected(
         invalid_header_error("INVALID_TIMEOUT", "Connect-Timeout-Ms must be a number of 1 to 10 digits."));
   }
-  return std::chrono::steady_clock::now() + std::chrono::milliseconds(*timeout_ms);
+  return request.deadline_after(std::chrono::milliseconds(*timeout_ms));
 }
 
 std::string connect_end_of_stream(const base::Error& status) {

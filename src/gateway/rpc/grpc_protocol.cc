@@ -104,7 +104,7 @@ base::Result<std::optional<node::Deadline>> check_grpc_headers(const Request& re
         base::refused(base::Code::invalid_argument, "INVALID_TIMEOUT",
                       "grpc-timeout must be 1 to 8 digits followed by one of H, M, S, m, u, n."));
   }
-  return std::chrono::steady_clock::now() + *timeout;
+  return request.deadline_after(*timeout);
 }
 
 }  // namespace parley::gateway
