@@ -24,7 +24,7 @@ import type { RequestIds } from './request_ids';
 import { WriteProgress } from './write_progress';
 
 const kFirstAttemptTimeout_ms = 2_500; // Doubles with each attempt.
-const kCallTimeout_ms = 10_000;
+export const kCallTimeout_ms = 10_000;
 const kProbeTimeout_ms = 2_000;
 const kFirstPause_ms = 50;
 const kMaxPause_ms = 1_000;

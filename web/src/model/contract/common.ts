@@ -1,5 +1,11 @@
-// Types that all parts of the interface between the model and the views share.
+// The types and constants that all parts of the interface between the model and the views share.
 import type { ReadonlySignal } from '@preact/signals';
+
+import { kCallTimeout_ms } from '../../api/failover_caller';
+
+// The time within which an action that makes one write normally has its outcome. It covers the timeouts of two API
+// calls, because FailoverCaller.writeOnce() makes a read before its write.
+export const kWriteActionTimeout_ms = 2 * kCallTimeout_ms;
 
 // The result of a user action. On failure, `unknown` means that the action may still have taken effect.
 // `reason` is the reason from ErrorInfo, or one that the web app sets, such as UNAVAILABLE or SIGNED_OUT.

@@ -1,12 +1,12 @@
 // Keeps a dialog open while a request is in progress. Closing the dialog would not cancel the request, but would hide
 // the result, which may be an error or recovery codes that are returned only once.
 import { useLayoutEffect, useState } from 'preact/hooks';
+import { kWriteActionTimeout_ms } from '../../model/contract/common';
 import { useKeepDialogOpen } from './dialog';
 
-// The longest time for which a dialog refuses to close. It covers the timeouts of two API calls, because
-// FailoverCaller.writeOnce() makes a read before its write. The limit is needed because an action can also wait for
+// The longest time for which a dialog refuses to close. The limit is needed because an action can also wait for
 // something without a timeout, such as a passkey prompt.
-const kMaxRefusal_ms = 20_000;
+const kMaxRefusal_ms = kWriteActionTimeout_ms;
 
 // While `isBusy` is true, keeps the surrounding dialog open, for at most kMaxRefusal_ms after the first attempt to
 // close it. The caller must render `refusalNotice`, which explains the refusal. While `refuse` is defined, a Cancel
