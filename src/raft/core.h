@@ -109,7 +109,9 @@ struct PeerStatus {
   Member member;
   Index match;                   // The peer has stored the leader's log up to this index.
   bool recently_active = false;  // Within the election timeout, the peer responded or was new to the leader.
-  bool is_caught_up = false;     // The peer needs no snapshot, and lacks few committed entries or none.
+  // The peer has entry 1, needs no snapshot, and lacks at most FlowConfig::max_append_entries committed
+  // entries.
+  bool is_caught_up = false;
   bool operator==(const PeerStatus&) const = default;
 };
 

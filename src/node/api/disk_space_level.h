@@ -20,12 +20,12 @@ enum class SpaceLevel : std::uint8_t {
   exhausted,  // The remaining space is reserved for votes and for entries in flight.
 };
 
-// Returns the disk's reserve: the amount of free space below which client writes are refused. It is 64 MiB,
-// or an eighth of the disk if that is less.
+// Returns the disk's reserve: the amount of free space below which the level becomes `critical`. It is
+// 64 MiB, or an eighth of the disk if that is less.
 //
-// Up to 64 MiB of entries may still be in flight when the refusals begin. Half of that fits into the log's
-// preallocated segments. The reserve holds the other half. It also holds SQLite's WAL, and the growth of the
-// state when the entries are applied.
+// Up to 64 MiB of entries may still be in flight when the leader starts to refuse writes. Half of that fits
+// into the log's preallocated segments. The reserve holds the other half. It also holds SQLite's WAL, and the
+// growth of the state when the entries are applied.
 [[nodiscard]] constexpr std::uint64_t reserve_bytes(const wal::DiskSpace& disk) {
   return std::min<std::uint64_t>(64ULL * 1024 * 1024, disk.size_bytes / 8);
 }

@@ -1,6 +1,6 @@
 // Hashes a CoreState, for checkers that remember which states they have visited. Equal states have equal
-// hashes. The hash covers only the fields that distinguish states in practice, so use operator== to establish
-// equality. Private to src/raft.
+// hashes. The hash omits many fields, such as the votes that a candidate has received, so use operator== to
+// establish equality. Private to src/raft.
 #pragma once
 
 #include <cstdint>
