@@ -46,8 +46,8 @@ class Context {
   // For a new machine that redeems a join token. The caller must check the server's certificate itself.
   [[nodiscard]] static Context for_join();
 
-  // Returns a copy of this server context with additional certificates. A client that asks for the host name
-  // of one of `certificates` gets that certificate instead of the context's own.
+  // Returns a copy of this server context with additional certificates. HostCertificates describes which
+  // clients get one of them instead of the context's own certificate.
   [[nodiscard]] Context with(HostCertificates certificates) const;
 
   // Describes the public certificate if with() has added one. Otherwise describes the context's own

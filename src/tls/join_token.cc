@@ -16,8 +16,8 @@
 namespace parley::tls {
 namespace {
 
-// The response to a join request begins with the CA in PEM. If the token has a payload, the response
-// continues with this marker, the payload's size, a newline and the payload.
+// The response to a join request begins with the CA in PEM. If the request has a claim and the token has a
+// payload, the response continues with this marker, the payload's size, a newline and the payload.
 constexpr std::string_view kPayloadMarker = "PAYLOAD ";
 
 // Returns the path of the file that represents a join token. For an unused token, `request` is the token's

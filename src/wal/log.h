@@ -126,12 +126,12 @@ class Log {
                                                           std::size_t max_size_bytes) const;
 
   // Adds up the sizes of the segments, starting with the newest, until the sum is at least `size_bytes`.
-  // Returns the index of the last entry before the segments that were counted. If the log is compacted up to
-  // that index, all entries in those segments remain. Returns none if there is no such entry, or if all
-  // segments together are smaller than `size_bytes`.
+  // Returns the index of the last uncompacted entry before the segments that were counted. If the log is
+  // compacted up to that index, all entries in those segments remain. Returns none if there is no such entry,
+  // or if all segments together are smaller than `size_bytes`.
   [[nodiscard]] raft::Index last_before_newest(std::uint64_t size_bytes) const;
 
-  // The number of batches that were synced since open(). For tests and metrics.
+  // The number of writes that were synced since open(). For tests.
   [[nodiscard]] std::uint64_t sync_count() const;
 
  private:

@@ -59,7 +59,7 @@ LogIndex::UpdateResult LogIndex::add_entry(const EntryLocation& entry) {
   if (!extents_.empty()) {
     Extent& last_extent = extents_.back();
     // An entry that overwrites earlier entries starts a new extent. The bytes of the overwritten entries
-    // remain in their segment, and an extent must not include those bytes.
+    // remain in their segment, and Log::read() would report damage if they lay between an extent's entries.
     if (last_extent.segment == entry.segment && !overwrites && last_extent.last.next() == entry.index &&
         entry.offset_bytes - last_extent.offset_bytes < kExtentBytes) {
       last_extent.last = entry.index;

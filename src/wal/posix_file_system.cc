@@ -166,7 +166,8 @@ class PosixFolderLock final : public FolderLock {
 
 // Takes an fcntl lock on the file `lock` in the folder. On a network file system, flock() on a folder does
 // not exclude other machines, but this lock does, if the server supports locks. An fcntl lock belongs to the
-// process, and closing any descriptor of the file releases it, so no other code may open this file.
+// process, and closing any descriptor of the file releases it, so no other code in this process may open
+// this file.
 DiskResult<base::FileDescriptor> lock_for_other_machines(const std::string& folder) {
   const std::string path = folder + "/lock";
   auto descriptor = open_descriptor("lock", path, O_RDWR | O_CREAT | O_NOFOLLOW);

@@ -14,9 +14,9 @@ inline constexpr std::size_t kMaxContactBytes = 256;
 
 class Contact {
  public:
-  // Accepts an e-mail address, with or without "mailto:", or an https:// URL. Both forms need a public domain
-  // name, because Apple rejects every push whose contact is, for example, at localhost. The error is a
-  // message for people.
+  // Accepts an e-mail address, with or without "mailto:", or an https:// URL. Rejects IP addresses, host
+  // names without a dot and some private domains, because Apple rejects every push whose contact is, for
+  // example, at localhost. The error is a message for people.
   [[nodiscard]] static std::expected<Contact, std::string> parse(std::string_view text);
 
   // Begins with "mailto:" or "https://".
