@@ -105,10 +105,9 @@ void measure_throughput(const Flags& flags, std::size_t clients, const TestBed& 
 }
 
 // Runs the load after a failure until 1,000 sends are acknowledged or kTimeout has passed, and returns the
-// longest gap. The first acknowledgements do not prove that the cluster has recovered, because each client
-// has one send in flight that may have been committed before the failure. If there are fewer than 1,000
-// clients, those sends cannot account for all 1,000 acknowledgements, so some acknowledged sends began after
-// the failure.
+// longest time without an acknowledgement. The first acknowledgements do not prove that the cluster has
+// recovered, because each client has one send in flight that may have been committed before the failure. With
+// fewer than 1,000 clients, the 1,000 acknowledged sends must include some that began after the failure.
 std::chrono::nanoseconds measure_gap(load::LoadGenerator& load) {
   const Clock::time_point start = Clock::now();
   load::LoadStats stats(start);

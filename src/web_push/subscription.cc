@@ -14,7 +14,7 @@ namespace parley::web_push {
 namespace {
 
 // The size limit for the base64 text of a subscription's p256dh key or auth secret. Longer text is rejected
-// without being decoded. The p256dh key is the longer of the two, and has 88 characters.
+// without being decoded. The p256dh key is the longer of the two, and has at most 88 characters.
 constexpr std::size_t kMaxKeyTextBytes = 256;
 
 std::string_view name_of(SubscriptionField field) {

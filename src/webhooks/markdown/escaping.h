@@ -24,7 +24,7 @@ inline constexpr std::string_view kBacktickSubstitute = "\u02cb";
 
 // Returns the text of `line`, escaped so that no literal byte can start or end formatting, a named link or a
 // mention. A URL in literal text normally stays unchanged, but escaping can insert a word joiner into the
-// URL, for example after an "@" in a URL that also contains non-ASCII characters.
+// URL, for example after the "@" in "www.example.org/?user=@ann".
 [[nodiscard]] std::string escape_literals(const MarkedLine& line);
 
 }  // namespace parley::webhooks

@@ -134,8 +134,9 @@ bool write_attachment(const Conversion& conversion, const Json& attachment) {
   const bool is_fallback_needed =
       blocks.empty() ? writer.content_count() == count_before : !write_blocks(conversion, blocks);
   const bool has_unknown_block = is_fallback_needed && writer.content_count() > count_before_blocks;
-  // The fallback summarizes the other parts, so write it only if they were empty or could not all be
-  // converted. Skip it if it merely repeats the pretext.
+  // The fallback is a summary of the attachment. An attachment with blocks needs it if the blocks have no
+  // content, or if one of them has an unknown type. An attachment without blocks needs it if the title, text
+  // and fields are all empty. Skip the fallback if it merely repeats the pretext.
   if (is_fallback_needed && text_member(attachment, "fallback") != text_member(attachment, "pretext")) {
     write_part(conversion, attachment, "fallback");
   }
