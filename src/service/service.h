@@ -49,9 +49,9 @@ struct CallContext {
   // forwarded again, and only the forwarding node counts it in its metrics.
   bool is_forwarded = false;
   // True if the caller is an operator, which means that the call arrived on the admin socket of this node or
-  // of the forwarding node. Set only for the methods that need to know this (see MethodInfo). An operator
-  // needs no token for the methods that manage the cluster, or for those that otherwise require an admin's
-  // account.
+  // of the forwarding node. Set only if the method's MethodInfo has is_node_local, is_admin_operation or
+  // is_account_related. An operator needs no token for the methods that manage the cluster, or for those that
+  // otherwise require an admin's account.
   bool is_operator = false;
   // The client's IP address and user agent. Set only for writes with MethodInfo::is_account_related.
   std::string address;

@@ -143,7 +143,7 @@ Result<bool> CertificateManager::reload_files(std::int64_t now_unix_s) {
   // check_files() returns a certificate's worst defect, for example that it has expired or that its issuer is
   // missing. Keep the loaded certificate if the new files have a worse defect. Every refresh checks the files
   // again, so a certificate that is not valid yet is loaded once it becomes valid. At startup, accept the
-  // files despite any defect, because the cluster may need this node.
+  // files despite any such defect, because the cluster may need this node.
   if (file_credential_) {
     const CertificateProblem new_problem = check_files(*credential, *context, now_unix_s);
     if (new_problem.kind > check_files(*file_credential_, *default_for_clients_, now_unix_s).kind) {

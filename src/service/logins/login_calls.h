@@ -44,8 +44,8 @@ void with_login_key(const CallBasePtr& call, std::move_only_function<void(const 
 // early check keeps users from going through a setup that would be refused at its end.
 [[nodiscard]] base::Result<chat::SessionLogin> find_recent_login(const CallBase& call, chat::Reader& reader);
 
-// Returns the hash under which `ticket` is stored. Fails with LOGIN_EXPIRED if `ticket` was not issued by
-// this cluster.
+// Returns the hash of `ticket`, under which a login that waits for its second factor is stored. Fails with
+// LOGIN_EXPIRED if `ticket` was not issued by this cluster.
 [[nodiscard]] base::Result<chat::TicketHash> parse_ticket(const CallBase& call, const std::string& ticket);
 // Derives a session token from a ticket that parse_ticket() has accepted, and from `proof`: the request's
 // code, passkey signature or enrollment, if any. The same ticket and proof always yield the same token. A

@@ -1,5 +1,6 @@
 // The handlers with which admins manage logins: GetLoginSettings, SetLoginPolicy, SetSsoProvider,
-// SetSsoIdentity and ResetSecondFactors.
+// SetSsoIdentity and ResetSecondFactors. Users also call SetSsoIdentity, to unlink their own accounts from
+// the single sign-on provider.
 #include "base/net/web_address.h"
 #include "base/text/trim_and_split.h"
 #include "chat/model/text_normalization.h"

@@ -51,7 +51,8 @@ identity::LoginAttempt to_login_attempt(const SsoAttempt& attempt) {
   return {attempt.redirect_uri(), attempt.state(), attempt.nonce(), attempt.code_verifier()};
 }
 
-// Returns the id of the caller's session, or 0 if the call has no valid token.
+// Returns the id of the caller's session, or 0 if the call has no token that this cluster issued. Does not
+// check whether the session has ended.
 std::uint64_t callers_session_id(const CallBase& call) {
   const auto session = session_from_token(call.node(), call.authorization());
   return session ? chat::session_id_of(*session).value() : 0;

@@ -71,9 +71,9 @@ void SessionRenewer::renew(const chat::SessionHash& session, const chat::Session
   const bool is_fresh = status.as_of.age_ms && *status.as_of.age_ms <= kMaxStateAge_ms;
   // RenewSession may be proposed only if all members support it. There are two ways to know that:
   // - Normally, every member must have reported its support in a Hello.
-  // - If any session has been renewed before, all members supported the command at that time. It is then
-  //   enough to check the members that have sent a Hello since this node started, so that a member that
-  //   never returns does not block renewals.
+  // - If this node has seen a renewed session, all members supported the command when that session was
+  //   renewed. It is then enough to check the members that have sent a Hello since this node started, so that
+  //   a member that never returns does not block renewals.
   const auto newest_supported_command =
       was_any_renewed_ ? status.newest_common_command_of_seen : status.newest_common_command;
   if (status.writable && is_fresh && newest_supported_command >= chat::RenewSession::kNumber) {

@@ -1,7 +1,7 @@
-// SessionRenewer keeps sessions from expiring while they are in use. The service calls record_use() for each
-// read, each write and each heartbeat of an open stream. About once per `check_interval`, the renewer
-// *checks* a session that is in use: it looks the session up, and proposes a renewal if the session was
-// opened or last renewed more than a day ago.
+// SessionRenewer postpones the expiry of sessions that are in use. The service calls record_use() for
+// most reads and writes of a session, and for each heartbeat of its streams. About once per `check_interval`,
+// the renewer *checks* a session that is in use: it looks the session up, and proposes a renewal if the
+// session was opened or last renewed more than a day ago.
 //
 // Only a few checks run at once. Thousands of streams can use their sessions within a second, and their
 // renewals would otherwise crowd out users' writes. No caller waits for a renewal. If a renewal is skipped or
