@@ -20,11 +20,11 @@ using PasswordHashCallback = std::move_only_function<void(std::string hash)>;
 // fast and give the same result on every node, whereas hashing is slow and uses a random salt.
 void hash_password(const CallBasePtr& call, const std::string& password, PasswordHashCallback then);
 
-// Checks whether the state machine would refuse this CreateAccount or ResetPassword command because of the
-// command's invitation or reset link, the registration setting or the login policy. Fails the call if so, and
-// runs `then` otherwise. Handlers call this before hash_password(), so that an unauthorized request costs
-// neither a password hash nor a log entry. If `stale` is true, the check first reads the local state without
-// a read barrier, and is repeated after a barrier only if it would refuse the command.
+// Checks whether the state machine would refuse a ResetPassword command because of its reset link, or a
+// CreateAccount command because of its invitation, the registration setting or the login policy. Fails the
+// call if so, and runs `then` otherwise. Handlers call this before hash_password(), so that an unauthorized
+// request costs neither a password hash nor a log entry. If `stale` is true, the check first reads the local
+// state without a read barrier, and is repeated after a barrier only if it would refuse the command.
 void precheck_command(const CallBasePtr& call, chat::Command command, bool stale,
                       std::move_only_function<void()> then);
 

@@ -1,7 +1,7 @@
 // The handler of SendMessages. Each message is a separate write, with its own log entry and its own result.
-// The log takes writes in order of arrival, so a large batch would delay other users. While other sessions
-// are active, the messages are therefore proposed in small groups, one group after the other. Otherwise they
-// are all proposed at once.
+// The log takes writes in order of arrival, so a large batch would delay other users. If another session was
+// active on this node just before the call (see RecentCallers), the messages are therefore proposed in small
+// groups, one group after the other. Otherwise they are all proposed at once.
 #include <algorithm>
 #include <atomic>
 #include <chrono>

@@ -1,5 +1,6 @@
-// The handlers of OperationsService. They check permissions and pass the call to the operations layer, whose
-// own threads do the blocking work. The method table restricts every method except GetHealth to the operator.
+// The handlers of OperationsService. They pass the call to the operations layer, whose own threads do the
+// blocking work. The method table restricts every method except GetHealth to the operator. The handler of
+// GetHealth checks that its caller is the operator or an admin.
 #include <utility>
 
 #include "service/auth/authorized_reads.h"

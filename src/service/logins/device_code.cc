@@ -9,7 +9,7 @@
 namespace parley::service {
 namespace {
 
-// Crockford's base32 alphabet, which omits the letters that resemble digits.
+// Crockford's base32 alphabet. It omits U, and the letters I, L and O, which resemble the digits 1 and 0.
 constexpr std::string_view kDeviceAlphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 constexpr std::size_t kDeviceHashChars = 11;
 
