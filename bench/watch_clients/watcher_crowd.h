@@ -38,7 +38,7 @@ class WatcherCrowd {
 
  private:
   struct Slot {
-    std::unique_ptr<WatchConnection> connection;  // Null before the first watch, and until a reconnect.
+    std::unique_ptr<WatchConnection> connection;  // Null until first used, and while awaiting a reconnect.
     std::size_t node = 0;                         // An index into `ports_`.
     bool is_polled_for_writing = false;
   };

@@ -542,7 +542,7 @@ TEST_F(RepositoryTest, PredecessorsBackupsArePrunedOnlyIfItHasStopped) {
     return prune_backups(open(), kKeepOne, ownership, ours, PredecessorProtection::newest_backup)->deleted;
   };
   EXPECT_EQ(deleted_if_replaced_ago(90), 0U);
-  // Only one of the predecessor's two backups is deleted, because its newest backup stays for 30 days.
+  // Only one of the predecessor's two backups is deleted, because its newest backup is protected.
   EXPECT_EQ(deleted_if_replaced_ago(0), 1U);
 }
 

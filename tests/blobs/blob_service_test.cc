@@ -174,8 +174,8 @@ TEST_F(BlobServiceTest, WipedNodeReportsMissingBlobsUntilItHasAll) {
 
 TEST_F(BlobServiceTest, SlowDiskReceivesSixteenChunksAheadAndNoneTwice) {
   // While the slow write lasts, the sender probes once a second whether its requests were lost. The write
-  // must not end at a whole second, because a probe's response could then overtake the write's response. The
-  // sender would take that for a lost request, and send the chunk twice.
+  // must not end at a whole second, because the simulated link could then deliver a probe's response before
+  // the write's response. The sender would take that for a lost request, and send the chunk twice.
   node(2).write_delay = 3'500ms;
   node(3).crash();
   int stored = 0;

@@ -100,7 +100,7 @@ class ActivityModel {
   // Returns nullptr if the account is not a member.
   [[nodiscard]] ModelMember* member(ConversationId id, AccountId account);
   [[nodiscard]] bool can_see(AccountId account, MessageId id) const;
-  // Whether the account can see the message `id`, or any reply in that message's thread.
+  // Whether the account can see the message `id`, or any reply in the thread that this message starts.
   [[nodiscard]] bool can_see_thread(AccountId account, MessageId id) const;
   [[nodiscard]] std::vector<MessageId> replies(MessageId thread) const;
   // Returns the replies in `thread` after `position`, except those that `account` sent.

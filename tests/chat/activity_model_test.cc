@@ -1,6 +1,7 @@
 // Runs random commands for mentions, threads, activity, saved messages, preferences, groups and default rooms
 // against both the state machine and the ActivityModel. Both must agree on which commands succeed, and on
-// everything that each account can list and count. Commands are also retried, at once and much later.
+// each account's messages, threads, activity, saved messages, preferences and room counts. Commands are also
+// retried, at once and much later.
 #include "tests/chat/activity_model.h"
 
 #include <fmt/format.h>
@@ -67,8 +68,8 @@ MessageFacts facts_of(const Message& message) {
 
 class ActivityModelCheck {
  public:
-  // If `sweeps_at_once` is true, all pending Sweeps run after every step. Otherwise they run only after about
-  // one step in 20, so other commands can come before the clean-up for a member who has left.
+  // If `sweeps_at_once` is true, all pending Sweeps run after every step. Otherwise most steps leave them
+  // pending, so other commands can come before the clean-up for a member who has left.
   ActivityModelCheck(std::uint64_t seed, const FormatLimits& limits, bool sweeps_at_once)
       : sweeps_at_once_(sweeps_at_once), harness_(limits), model_(harness_.limits()), random_(seed) {
     // The first account is the admin. The test never acts as the admin, because an admin has an owner's

@@ -304,8 +304,8 @@ TEST_F(ChecksumVfsTest, ChecksumsThatCouldNotBeSavedAreNotDamageAfterARestart) {
   EXPECT_TRUE(can_read_all());
 }
 
-// SQLite's own attempt to open the WAL could succeed a moment later, and SQLite would then use a WAL that may
-// not be durable.
+// Opening the state rewrites SQLite's WAL, to make it durable. If a failure to open the WAL were ignored,
+// SQLite's own attempt could succeed a moment later, and SQLite would then use a WAL that may not be durable.
 TEST_F(ChecksumVfsTest, StateIsNotOpenedIfItsWalCannotBeRewritten) {
   apply(1);
   machine_.reset();
