@@ -11,7 +11,6 @@
 #include "base/text/link_syntax.h"
 #include "base/text/normalize_text.h"
 #include "base/text/trim_and_split.h"
-#include "outbound/destination.h"
 #include "outbound/retry_after.h"
 #include "webhooks/payload_limits.h"
 
@@ -34,17 +33,6 @@ std::optional<Message> read_markdown_reply(std::string_view body) {
 
 std::string to_string(const CallId& id) {
   return fmt::format("msg_{}_{}_{}", base::to_string(id.cluster), id.hook, id.position.value());
-}
-
-std::expected<void, std::string> check_receiver_url(const std::string& url) {
-  const auto destination = outbound::parse_destination(url);
-  if (!destination) {
-    return std::unexpected(destination.error().message);
-  }
-  if (!destination->is_https) {
-    return std::unexpected("the URL must begin with https://");
-  }
-  return {};
 }
 
 outbound::Request make_request(const Call& call, std::span<const SigningSecret> secrets,

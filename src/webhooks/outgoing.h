@@ -33,10 +33,6 @@ struct Call {
   std::string json_body;
 };
 
-// Checks what can be checked when a user enters the URL: its syntax, and that it uses HTTPS. The addresses of
-// its host are checked whenever a request is sent. The error never quotes the URL, which may hold a secret.
-[[nodiscard]] std::expected<void, std::string> check_receiver_url(const std::string& url);
-
 // Builds the request for one attempt of the call. The request carries `now_unix_s` as its timestamp.
 // Receivers reject old timestamps, so every retry needs a new request. There must be at least one secret.
 // While a secret is being replaced, pass the old and the new secret. The request then has a signature for

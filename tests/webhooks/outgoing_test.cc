@@ -6,6 +6,8 @@
 
 #include <array>
 
+#include "outbound/request_checks.h"
+
 namespace parley::webhooks {
 namespace {
 
@@ -55,9 +57,14 @@ TEST(OutgoingWebhook, BuildsASignedRequestUnderTheAddressRules) {
 }
 
 TEST(OutgoingWebhook, AcceptsOnlyHttpsUrls) {
-  EXPECT_TRUE(check_receiver_url("https://bot.example.org/in?token=1"));
-  EXPECT_EQ(check_receiver_url("http://bot.example.org").error(), "the URL must begin with https://");
-  EXPECT_THAT(check_receiver_url("https://ann:pw@bot.example.org").error(), ::testing::HasSubstr("password"));
+  const std::array secrets = {SigningSecret::generate()};
+  const auto refusal_of = [&](const std::string& url) {
+    const auto destination = outbound::check_request(make_request({.url = url}, secrets, kNow_s));
+    return destination ? "" : destination.error().message;
+  };
+  EXPECT_EQ(refusal_of("https://bot.example.org/in?token=1"), "");
+  EXPECT_EQ(refusal_of("http://bot.example.org"), "the URL must begin with https://");
+  EXPECT_THAT(refusal_of("https://ann:pw@bot.example.org"), ::testing::HasSubstr("password"));
 }
 
 TEST(OutgoingWebhook, ClassifiesResponses) {
