@@ -28,9 +28,9 @@ inline constexpr std::size_t kMaxRemoved = 64;  // In Configuration::removed.
 //   - There is at least one voter.
 //   - Each list of voters or learners is sorted by id, has no id twice, and has at most kMaxMembers members.
 //     None of these members has the id or the incarnation 0.
+//   - `removed` has at most kMaxRemoved members.
 //   - No learner is also a voter.
 //   - Each of `next_learners` is an outgoing voter and has no other role.
-//   - `removed` has at most kMaxRemoved members.
 [[nodiscard]] std::expected<void, std::string> validate(const Configuration& configuration);
 
 // Returns the next configuration to append in order to get from `current` to `target`. `target` must not be a

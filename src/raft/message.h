@@ -51,7 +51,7 @@ struct AppendResponse {
   bool rejected = false;
   Index match_index;    // If accepted: the sender has stored the leader's log up to this index.
   Index rejected_prev;  // If rejected: the request's prev_index, which did not match.
-  Index hint_index;     // If rejected: the leader should retry at or below this index.
+  Index hint_index;     // If rejected: the leader should retry with a prev_index at or below this index.
   Term hint_term;       // If rejected: the term of the sender's entry at hint_index.
   bool operator==(const AppendResponse&) const = default;
 };
@@ -75,7 +75,7 @@ struct ReadIndexRequest {
 };
 struct ReadIndexResponse {
   std::uint64_t read_id = 0;
-  std::optional<Index> index;  // Empty if the sender cannot confirm the read. The follower should retry.
+  std::optional<Index> index;  // Empty if the sender cannot confirm the read. The read then fails.
   bool operator==(const ReadIndexResponse&) const = default;
 };
 // Sent by a leader that transfers leadership. If the receiver may campaign, it starts an election at once

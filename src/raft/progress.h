@@ -4,7 +4,7 @@
 //   probe      The leader does not know where the logs match. It sends one append at a time until the peer
 //              accepts one.
 //   replicate  The logs match. The leader pipelines appends, up to the limits of the in-flight window.
-//   snapshot   The peer needs compacted entries. The leader sends only offers of a snapshot
+//   snapshot   The peer needs compacted entries. Instead of appends, the leader sends offers of a snapshot
 //              (SnapshotOffer), until the peer acknowledges an index that the log still covers.
 //
 // Lost appends and offers are detected through the periodic heartbeats. If the peer responds to such a
@@ -56,9 +56,9 @@ struct Progress {
   Index next;               // The first index of the next append.
   bool probe_sent = false;  // In the probe state: an append is in flight.
   // While an append or snapshot offer is unacknowledged, this is the number (`round`) of the first periodic
-  // heartbeat that was sent after it. Zero if no such heartbeat has been sent. If the peer responds to this
-  // heartbeat or a later one before it acknowledges the append or offer, that earlier message may have been
-  // lost, and the leader retries.
+  // heartbeat that was sent after it. Zero if no such heartbeat has been sent, and reset to zero whenever
+  // `match` advances. If the peer responds to this heartbeat or a later one before `match` advances, the
+  // append or offer may have been lost, and the leader retries.
   std::uint64_t awaited_round = 0;
   // An empty append is due, to find out whether the earlier appends arrived or to carry the commit index.
   bool wants_empty_append = false;
@@ -88,9 +88,9 @@ struct Progress {
   // Call this just before sending the periodic heartbeat with number `round`. It records whether an append or
   // snapshot offer is still unacknowledged, so that heartbeat_answered() can detect its loss.
   void heartbeat_leaves(std::uint64_t round);
-  // Handles the response to the heartbeat with number `round`, which need not be the newest heartbeat. If an
-  // append or offer that was sent before that heartbeat is still unacknowledged, it may be lost, so this
-  // schedules a retry.
+  // Handles the response to the heartbeat with number `round`, which need not be the newest heartbeat. If
+  // `awaited_round` is set and `round` has reached it, an append or offer may be lost, so this schedules a
+  // retry.
   void heartbeat_answered(std::uint64_t round);
   void become_probe(Index from);
   void become_replicate();

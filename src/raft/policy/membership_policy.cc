@@ -193,7 +193,7 @@ std::optional<Decision> MembershipPolicy::give_up_leadership(const Core& core,
 
 // Notices each new term that has a leader, and counts a loss of leadership for the previous leader, even if
 // that node was re-elected. Each loss doubles the time that a node must wait before its priority makes it
-// leader again, up to kMaxDoublings times. A node's earlier losses are forgotten if it has led for
+// leader again. At most kMaxDoublings losses count. A node's earlier losses are forgotten if it has led for
 // `forgiven_ticks`. Every node keeps these counts, because any node may become the leader that needs them.
 void MembershipPolicy::track_leader(const Core& core) {
   const std::optional<Member> leader = core.leader();
@@ -338,10 +338,10 @@ std::vector<Member> MembershipPolicy::learners_to_promote(const Status& status) 
   return promoted;
 }
 
-// Returns as many inactive voters as can be demoted under two conditions: at least `min_voters` voters must
-// remain, and the number of remaining voters must be odd. An even number would tolerate no more failures than
-// the next smaller odd number. `voter_count` is the number of voters before the demotion, and includes the
-// learners that the same change promotes.
+// Of the voters that have been inactive for `gone_ticks`, returns as many as can be demoted under two
+// conditions: at least `min_voters` voters must remain, and the number of remaining voters must be odd. An
+// even number would tolerate no more failures than the next smaller odd number. `voter_count` is the number
+// of voters before the demotion, and includes the learners that the same change promotes.
 std::vector<Member> MembershipPolicy::voters_to_demote(const Status& status, std::size_t voter_count) const {
   std::vector<std::pair<std::uint64_t, Member>> inactive;
   for (const auto& [member, ticks] : inactive_ticks_) {
