@@ -360,8 +360,8 @@ TEST(Durability, UndecodableCommandStopsApplyingInsteadOfBeingSkipped) {
   EXPECT_EQ(harness.machine().applied(), Position(1)) << "the entry must not be skipped";
 }
 
-// Overwrites the start of the pages after the first one. SQLite detects the damage, and the state machine
-// must return it as an error, never as a command's result (rule 3).
+// Overwrites the start of each of the pages 2 to 30. SQLite detects the damage, and the state machine must
+// return it as an error, never as a command's result (rule 3).
 TEST(Durability, DamagedPagesCauseAnErrorInsteadOfACommandResult) {
   ChatHarness harness;
   for (int i = 0; i < 50; ++i) {

@@ -1,6 +1,6 @@
 // Tests that buffering inserted rows in memory (InsertBuffer) has no visible effect. Each commit flushes the
-// buffer, so the tests apply the same commands to a state that rarely commits and to a state that commits
-// after every command.
+// buffer, so the first test applies the same commands to a state that commits only at the end and to a state
+// that commits after every command.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -156,9 +156,9 @@ struct Query {
 constexpr std::int32_t kPageSize = 5;
 const PageRequest kPage{.page_size = kPageSize};
 
-// The Reader queries for accounts, sessions, direct messages, replays and nodes, whose cost the tests below
-// measure. The other queries, such as those for rooms and files, are not listed. Their query plans are
-// checked by EveryStatementIsCoveredAndUsesAnIndex, which finds every statement in the source code.
+// The tests below measure the cost of these Reader queries, which read accounts, sessions, direct messages,
+// replays and nodes. Other queries, such as those for rooms and files, are not listed. Their query plans are
+// checked by EveryStatementIsCoveredAndUsesAnIndex, which takes the statements from the source code.
 const std::vector<Query> kQueries = {
     {"inbox",
      [](Reader& reader, const QueryArguments& arguments) {
@@ -556,7 +556,7 @@ TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
   for (const std::string& sql : in_source) {
     const std::string plan = explainer.plan(sql);
     if (sql.contains(" link ")) {
-      continue;  // The link table has at most 200 rows, so scanning it is acceptable.
+      continue;  // The link table has at most 200 unexpired rows, so scanning it is acceptable.
     }
     EXPECT_EQ(plan.contains("SCAN"), kAllowedScans.contains(sql)) << sql << "\n" << plan;
     EXPECT_EQ(plan.contains("TEMP B-TREE"), sql.ends_with(kAllowedSortSuffix)) << sql << "\n" << plan;

@@ -25,7 +25,7 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::SizeIs;
 
-// Matches any text that would make the user believe that a message was not sent.
+// Matches text that reports a send as failed. It does not match the notice "not sent yet, retrying".
 ::testing::Matcher<std::string> reports_failure() {
   return ::testing::AnyOf(HasSubstr("NOT SENT"), HasSubstr("failed"), HasSubstr("refused"));
 }

@@ -24,7 +24,7 @@ v1::GetStatusResponse status_with_working_voters(std::uint32_t working_voters) {
   return status;
 }
 
-// Returns the line below the status table if only node 1 was queried.
+// Returns the last note below the status table, for a command that has queried only node 1.
 std::string note_with_working_voters(std::uint32_t working_voters) {
   const v1::GetStatusResponse status = status_with_working_voters(working_voters);
   return format_status_table(status, {{1, status}}, false).back();

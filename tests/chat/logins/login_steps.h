@@ -37,7 +37,8 @@ class LoginSteps {
  public:
   explicit LoginSteps(ChatHarness& harness) : harness_(harness) {}
 
-  // Applies the command with a new request id. A command without a principal comes from the operator.
+  // Applies the command with a new request id. An admin command whose `principal` is unset comes from the
+  // operator.
   CommandResult run(auto command) {
     command.request = harness_.new_request_key();
     return harness_.apply(command);

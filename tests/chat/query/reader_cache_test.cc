@@ -74,7 +74,8 @@ class CachingReader {
     }
     return page;
   }
-  // Compares the first two pages of the list, and the user's session, with what `reference` returns.
+  // Expects that `reference` agrees on whether the user's session is valid, and on the list's first two
+  // pages.
   void expect_same(Reader& reference, const User& user, MessageQuery query) {
     EXPECT_EQ(reader_->session(user.session).value().has_value(),
               reference.session(user.session).value().has_value());

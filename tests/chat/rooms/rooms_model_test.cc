@@ -1,6 +1,6 @@
 // Runs random room commands against both the state machine and a simple in-memory model. Both must agree on
-// which commands are allowed, which accounts receive each event, and what each account can list, search and
-// count.
+// which commands are allowed, which accounts receive each event about a message, and what each account can
+// list, search and count.
 #include <gmock/gmock.h>
 
 #include <map>
@@ -53,8 +53,8 @@ class RoomModelCheck {
     for (const testing::User& user : users_) {
       std::ranges::for_each(rooms_, [&](const ModelRoom& room) { compare(user, room); });
       compare_search_and_files(user);
-      // The positions of the events that a replay must return. A replay covers only the rooms that the user
-      // is still in.
+      // The positions of the message events that a replay must return. A replay covers only the rooms that
+      // the user is still in.
       std::vector<Position> wanted;
       for (const ModelRoom& room : rooms_) {
         if (room.members.contains(user.id)) {

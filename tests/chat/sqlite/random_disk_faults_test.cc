@@ -36,7 +36,7 @@ class FaultFreeRun {
       workload.step();
     }
     rows_ = harness_.dump_state();
-    // A step can apply several entries. Replay them one by one to get the hash at every position.
+    // Replay the log entry by entry to get the hash at every position.
     const auto replayed = StateMachine::open({.path = harness_.path() + ".replayed", .vfs = {}}).value();
     hashes_.push_back(replayed->hash());
     while (replayed->applied() < end()) {
