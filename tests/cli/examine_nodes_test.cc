@@ -19,7 +19,8 @@ using ::testing::Contains;
 using ::testing::Not;
 using ::testing::StartsWith;
 
-// The local node would answer at such an address, and would be mistaken for the other member.
+// A probe of another machine's loopback address would reach the local node, and mistake it for the other
+// member.
 TEST(ExamineNodes, DoesNotProbeTheLoopbackClientAddressOfAnotherMachine) {
   // This socket reserves a port, but refuses connections because it does not listen.
   const base::FileDescriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));

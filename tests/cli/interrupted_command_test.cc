@@ -81,8 +81,8 @@ TEST_F(CliInterruption, SigtermDuringWriteReportsUnknownOutcomeInJson) {
                                 HasSubstr(R"("requestId":")" + request_id_ + "\"")));
 }
 
-// After Ctrl-C, the CLI must end by SIGINT and not with an exit code. A shell leaves a loop only if the
-// running command was terminated by the signal.
+// If Ctrl-C interrupts a read, the CLI must end by SIGINT and not with an exit code. A shell leaves a loop
+// only if the running command was terminated by the signal.
 TEST_F(CliInterruption, InterruptedReadTerminatesByTheSignal) {
   const auto result = interrupt({"inbox", "--timeout", "100"}, SIGINT);
   EXPECT_EQ(result.signal, SIGINT) << result.exit_code << result.err;

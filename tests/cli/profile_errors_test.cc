@@ -28,7 +28,8 @@ using ::testing::Not;
 
 constexpr const char* kPasswordLine = "correct horse\n";
 
-// Logs ann in to a scripted server that accepts every write, and gives access to her profile file.
+// Logs ann in to a scripted server, and gives access to her profile file. The server accepts the four writes
+// that change a profile: CreateAccount, LogIn, LogOut and DeleteAccount.
 class ProfileFixture {
  public:
   ProfileFixture() : server_(script()), cli_(to_string(server_.address())) {

@@ -1,5 +1,5 @@
-// Tests that message texts and passwords reach the server as the user wrote them, whether they come from
-// arguments, stdin or a terminal. It also tests the password prompt.
+// Tests that message texts and passwords from arguments, stdin or a terminal reach the server as the user
+// wrote them, apart from their encoding and line endings. This file also tests the password prompt.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

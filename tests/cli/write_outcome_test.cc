@@ -179,8 +179,8 @@ TEST(CliOutcome, J22_OverloadUntilTimeoutIsReportedAsUnknown) {
   }
 }
 
-// After an unknown outcome, the CLI suggests retrying with --request-id. Every write must accept that option.
-// This test checks the commands in all_writes().
+// If a write with a request id has an unknown outcome, the CLI suggests retrying with --request-id. Every
+// such write must accept that option. This test checks the commands in all_writes().
 TEST(CliOutcome, J22_EveryWriteAcceptsRequestIdOption) {
   const std::string id = "01890a5d-ac96-774c-bcce-b302099a8057";
   for (Write write : all_writes()) {

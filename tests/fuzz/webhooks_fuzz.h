@@ -1,4 +1,4 @@
-// The fuzz targets for everything that webhooks parse.
+// The fuzz targets for the posts, replies, signing secrets and Slack markup (mrkdwn) that webhooks parse.
 #pragma once
 
 #include <string_view>
