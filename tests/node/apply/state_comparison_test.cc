@@ -33,7 +33,7 @@ class StateComparisonTest : public ::testing::Test {
         cluster_.write_with_retries(cluster_.wait_for_leader(), cluster_.message(anna_, anna_, body)));
   }
   // Has the leader compare the states, and returns each node's StateMatch in id order. Returns an empty list
-  // if the operation was refused or the leader changed.
+  // if the operation was refused, for example because the leader changed.
   [[nodiscard]] std::vector<StateMatch> verify() {
     std::promise<AdminOutcome> promise;
     cluster_.node(cluster_.wait_for_leader())

@@ -1,7 +1,7 @@
 // Fills the bounded queues of a node. A request that does not fit must be refused immediately and have no
 // effect. No accepted request may be lost, and the node must work normally once the queue has drained.
 //
-// Other files cover the remaining queues: replica_test.cc for messages from peers, broken_state_test.cc and
+// Other files cover further queues: replica_test.cc for messages from peers, broken_state_test.cc and
 // forwarded_call_server_test.cc for forwarded calls, watch_test.cc for watches, and core_loop_test.cc for
 // work that the core loop resubmits.
 #include <gmock/gmock.h>

@@ -21,7 +21,7 @@ using ::testing::Not;
 using ::testing::Pair;
 using ::testing::SizeIs;
 
-// Records what the core loop does. While `has_links` is false, sending to a peer fails.
+// Records the core loop's actions that the tests check. While `has_links` is false, sending to a peer fails.
 class FakePorts final : public CorePorts {
  public:
   [[nodiscard]] bool send(base::NodeId to, PeerMessage message) override {
@@ -480,7 +480,8 @@ TEST_F(CoreLoopStateComparisonTest, ResendsHashToSupportingPeersUntilTheyReport)
 }
 
 // A release from before log compaction cannot read a compacted log. An operator may downgrade to such a
-// release until all nodes are upgraded, so no node may compact its log before then.
+// release until all nodes are upgraded, so a node's first compaction waits until all members are known or
+// assumed to be upgraded.
 TEST(CoreLoopCompaction, WaitsUntilAllNodesAreUpgraded) {
   const raft::BootstrapRecord bootstrap{.configuration = {.voters = {member(1), member(2), member(3)}},
                                         .cluster_id = {{7}},

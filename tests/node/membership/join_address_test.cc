@@ -85,7 +85,8 @@ TEST(AddressBook, LeaderlessNodeAlsoDialsBootstrappedNonMembers) {
               ElementsAre(peer_at(2, "node2:7701"), peer_at(7, "node7:7701")));
 }
 
-// Records what a transport reports, and can reject all Hellos.
+// Records the links that come up and the peers that refuse this node, and counts the messages from each peer.
+// It can also reject all Hellos.
 class RecordingPeerHandler : public PeerHandler {
  public:
   std::expected<void, std::string> on_hello(const Hello&) override {

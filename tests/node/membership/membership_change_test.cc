@@ -131,7 +131,7 @@ TEST_F(Membership, NodeWhoseFolderWasMovedStillVotes) {
   ASSERT_TRUE(wait_until([&] { return voters().size() == 3; }));
   send(5);
   cluster_.wait_until_caught_up();
-  // The election of the next leader needs the vote of the moved node.
+  // With another node killed, neither an election nor a write can succeed without the moved node.
   const std::uint32_t leader = cluster_.wait_for_leader();
   cluster_.kill(leader == moved ? cluster_.other_than(moved) : leader);
   send(5);

@@ -86,9 +86,9 @@ TEST_F(RemovedMemberTest, NewLeaderDialsANonMemberWithDataUnlessItWasRemoved) {
 }
 
 // A configuration has a list of removed members. Unlike the entry that removes a node, this list survives the
-// compaction of the log. Release 0.1.1 cannot read the list, so the leader does not use the list until it has
-// proof that no member runs that release. In this test, the proof is a state format that 0.1.1 does not
-// support.
+// compaction of the log. Release 0.1.1 cannot read the list, so the leader uses the list only once all
+// members are known or assumed to run a later release. In this test, the leader knows this from a state
+// format that 0.1.1 does not support.
 TEST_F(RemovedMemberTest, RemovalIsListedIfTheStateFormatRulesOutTheOldestRelease) {
   manager_->set_state_format(chat::StateFormat::v2_rooms);
   remove(3);

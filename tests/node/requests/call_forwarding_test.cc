@@ -185,9 +185,9 @@ TEST_F(CallForwarderTest, ResendsWriteAfterLostReplyAndKeepsOutcomeUnknown) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-// A refusal with a log position is the state machine's verdict on the committed write. All attempts of a
-// write have the same request id, and so get the same verdict. The refusal therefore holds for all attempts,
-// including an earlier one whose reply was lost.
+// A refusal with a log position is a final verdict of the state machine, which holds for the write's request
+// id. All attempts of a write have the same request id, so the refusal also holds for an earlier attempt
+// whose reply was lost.
 TEST_F(CallForwarderTest, RefusalWithPositionIsFinalDespiteLostAttempt) {
   follow(member(2), 5);
   const auto answer = submit(write_call());

@@ -115,8 +115,8 @@ TEST_F(ForwardedCallServerTest, HoldsPermitsUntilCallIsAnswered) {
   handler->answer_all("page");
 }
 
-// An error that concerns only this node becomes a CallFailure, so that the forwarding node can retry at
-// another leader. Every other error is the response to the call.
+// An error with a NodeProblem, such as a failed state or a shutdown, becomes a CallFailure, so that the
+// forwarding node can retry at another leader. Every other error is the response to the call.
 TEST(CallReplies, OnlyNodeLocalErrorsBecomeRetryableFailures) {
   using base::Code;
   const auto reply = [](base::Error error) {
