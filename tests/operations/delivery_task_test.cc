@@ -338,7 +338,7 @@ TEST_F(DeliveryTaskTest, ALeaderThatDoesNotReportItsFindingsCausesAWarning) {
   EXPECT_EQ(response.findings(0).severity(), v1::SEVERITY_WARNING);
   // The CLI would take a finding about push or webhooks as proof that the cluster can decrypt its keys.
   EXPECT_EQ(response.findings(0).subject(), "delivery");
-  // `parley cluster doctor` prints only the findings whose subjects pass this check.
+  // `parley cluster doctor` would leave out this finding if its subject failed this check.
   EXPECT_TRUE(health::is_task_subject(response.findings(0).subject()));
 }
 

@@ -124,9 +124,9 @@ TEST_F(ConcurrentClientTest, ARequestSucceedsWhileTwoHundredOthersHang) {
   for (int i = 0; i < 170; ++i) {
     hanging.push_back(start(client, request_to(never_accepts), stop.get_token()));
   }
-  // Only 16 requests may be connecting to one server at a time. The following 30 requests hang after they
-  // have connected, so they no longer count towards that limit. They must not block the next request to
-  // `server`.
+  // A request waits while 16 others have just begun to connect to the same server. The following 30 requests
+  // hang after they have connected, so they no longer count towards that limit. They must not block the next
+  // request to `server`.
   for (int i = 0; i < 30; ++i) {
     hanging.push_back(start(client, request_to(server), stop.get_token()));
     accept_tls();

@@ -97,7 +97,7 @@ class TestCluster {
   [[nodiscard]] chat::RequestKey new_request();
   [[nodiscard]] TestUser make_user(std::uint32_t node_id, const std::string& name);
   [[nodiscard]] chat::SendMessage message(const TestUser& from, const TestUser& to, const std::string& body);
-  // Reads the bodies of all of `user`'s messages at node `id`, oldest first.
+  // Reads, at node `id`, the bodies of the direct messages that `user` has received, oldest first.
   [[nodiscard]] std::vector<std::string> inbox(std::uint32_t id, ReadMode mode, const TestUser& user);
 
  private:

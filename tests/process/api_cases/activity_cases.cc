@@ -89,7 +89,7 @@ void read_thread(SmallTeam& team) {
                "thread . reply_count: 2 participant_ids: $bob last_reply_id: $inner .* following: true");
   calls.expect(ann, "ListMessages", "thread_id: $root",
                "^messages . id: $shared .* id: $inner .* thread_id: $root thread_only: true");
-  // A client without support for threads sees the thread's replies as quotes of the first message.
+  // A client without support for threads sees the reply "$inner" as a quote of the thread's first message.
   calls.expect(ann, "ListMessages", "conversation_id: $room newest_first: true",
                "^messages . id: $inner [^}]*}[^}]* reply_to . message_id: $root ");
   calls.expect(ann, "ListMessages", "conversation_id: $room newest_first: true hide_thread_replies: true",
