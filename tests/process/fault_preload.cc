@@ -47,9 +47,9 @@ Function* next_symbol(const char* name) {
   return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
 }
 
-// Reads the unshifted clock with a direct system call. A sanitizer's allocator calls clock_gettime() while it
-// holds its own lock, even for the process's first allocation. Looking up the original clock_gettime() with
-// dlsym() could then deadlock, because dlsym() allocates memory too.
+// Reads the unshifted clock. On x86-64 it uses a direct system call, because a sanitizer's allocator calls
+// clock_gettime() while it holds its own lock, even for the process's first allocation. Looking up the
+// original clock_gettime() with dlsym() could then deadlock, because dlsym() allocates memory too.
 int kernel_clock_gettime(clockid_t clock, timespec* time) {
 #ifdef __x86_64__
   long code = SYS_clock_gettime;

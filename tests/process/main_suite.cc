@@ -120,7 +120,7 @@ bool becomes_member(ApiUnderTest& api, const TestUser& user, const std::string& 
 // persistence_suite.cc interleaves those cases in one chat, where the changes would affect the other cases.
 //
 // The ScriptedCalls helper sends each write twice, as a client does after a lost reply. The final check finds
-// each write only once in the audit log, which shows that a retry has no second effect.
+// each change of a setting only once in the audit log, which shows that a retry has no second effect.
 TEST_P(MainSuite, ChatNameAndDefaultRooms) {
   TestUser admin(context_, kAdminName);
   TestUser earlier(context_, prefix_ + "default.earlier");

@@ -154,8 +154,8 @@ TEST(MembersSuite, NodesJoinAreReplacedAndAreRemovedUnderLoad) {
   finish_and_verify(cluster, remaining, workload);
 }
 
-// Rule 13: a row of one node's state is changed on disk. The node cannot detect this alone, but only by
-// comparing state hashes with its peers.
+// Rule 13: a row of one node's state is changed on disk. `parley cluster verify` must reveal the change by
+// comparing the nodes' state hashes.
 TEST(MembersSuite, DivergedNodeIsReportedAndReplacesItsState) {
   Cluster cluster(3);
   const int changed = cluster.any_follower(cluster.wait_for_leader());

@@ -175,8 +175,8 @@ bool account_exists(client::Client& client, const std::string& name) {
   return client.get_account(request).has_value();
 }
 
-// Returns whether every write of all_writes() has taken effect exactly once. One of them, kRefusedWrite, is
-// meant to be refused, and so has no effect to check.
+// Returns whether every write of all_writes() has taken effect, and the sent message exists only once.
+// kRefusedWrite is meant to be refused, and so has no effect to check.
 bool all_writes_took_effect(client::Client& client, const Accounts& users) {
   if (is_valid_session(client, users.logs_out) || is_valid_session(client, users.deletes_account)) {
     return false;
@@ -286,8 +286,9 @@ class RetrySuite : public ::testing::Test {
     }
   }
 
-  // Checks that the visible state still equals `before`, that the new sessions are still valid, and that
-  // watchers have received no event since those sessions were opened.
+  // Checks that the visible state still equals `before`, that the new sessions are still valid, and that ann
+  // and bob have had no event since `sessions.position`. To check the last point, it sends one more message,
+  // which must be the only event that their watches report.
   void expect_nothing_changed(const Accounts& users, const NewSessions& sessions,
                               const std::string& before) const {
     const auto client = cluster_.client();

@@ -298,7 +298,7 @@ int count_conversations_of(const Cluster& cluster, const std::string& token) {
 
 // Creates an account, sends it many messages from the session with the token `dan`, and deletes the new
 // account. The cluster then sweeps the rows of those messages. Returns how many messages other users sent
-// between the deletion and the end of that sweep.
+// between the deletion and the moment when the test saw that the sweep had ended.
 std::uint64_t count_sends_during_sweep(Cluster& cluster, const std::string& dan, int round) {
   constexpr int kSenders = 16;
   constexpr int kMessages = 4'000;

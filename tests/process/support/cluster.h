@@ -48,7 +48,8 @@ class Cluster {
  public:
   explicit Cluster(ClusterOptions options);
   explicit Cluster(int nodes) : Cluster(ClusterOptions{.nodes = nodes}) {}
-  // Kills all nodes. If the test has failed, first prints the end of each node's log and lists its files.
+  // Kills all nodes. If the test has failed, first prints the end of each node's log output and lists the
+  // files in each data folder.
   ~Cluster();
 
   Cluster(const Cluster&) = delete;

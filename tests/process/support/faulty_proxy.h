@@ -29,7 +29,7 @@ class FaultyProxy {
   // cannot complete their handshake meanwhile.
   void drop_replies() { dropping_ = true; }
   // Like drop_replies(), but lets new connections complete their handshake. The node's bytes are dropped only
-  // after the client has sent a request on that connection.
+  // after the client has sent more than 256 bytes on that connection, which the proxy takes to be a request.
   void drop_data_replies() { dropping_data_ = true; }
   void pass_replies() {
     dropping_ = false;
