@@ -21,7 +21,8 @@ inline raft::Member member(std::uint32_t id, std::uint64_t incarnation = 1) {
   return {base::NodeId(id), base::Incarnation(incarnation)};
 }
 
-// Records every callback that it receives from the transport.
+// Records the transport's callbacks. Of the messages in on_messages(), it keeps only the id of each
+// ForwardWrite.
 class RecordingHandler : public node::PeerHandler {
  public:
   std::expected<void, std::string> on_hello(const node::Hello& hello) override {

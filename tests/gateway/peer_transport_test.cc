@@ -171,7 +171,6 @@ TEST(PeerTransport, LearnsIdOfPeerDialledByAddressFromHello) {
   EXPECT_FALSE(a.send(0, 8)) << "no peer has id 0";
 }
 
-// A node learns a peer's id from its Hello and then lists the peer by id. That must not interrupt the link.
 TEST(PeerTransport, SendsToTheNewPeerAfterAnAddressHasLedToAnotherNode) {
   Peer a(member(1));
   std::optional<Peer> other(std::in_place, member(2));
@@ -185,6 +184,7 @@ TEST(PeerTransport, SendsToTheNewPeerAfterAnAddressHasLedToAnotherNode) {
   EXPECT_TRUE(wait_until([&] { return other->recorder.received_from(1) == 1; }));
 }
 
+// A node learns a peer's id from its Hello and then lists the peer by id. That must not interrupt the link.
 TEST(PeerTransport, KeepsLinkWhenPeerDialledByAddressIsListedById) {
   Peer a(member(4));
   Peer b(member(2));

@@ -93,7 +93,7 @@ TEST_F(UnreadResponses, DoNotBlockWrites) {
       200);
 }
 
-// Control characters are the worst case for JSON, which escapes each one as six bytes.
+// The control character U+0001 is a worst case for JSON, which escapes this one byte as six bytes.
 TEST_F(UnreadResponses, EventWhoseJsonExceedsBudgetEndsItsStream) {
   const std::string unprintable(base::kMaxBodyBytes, '\x01');
   auto connection = connect();

@@ -1,5 +1,5 @@
-// Tests each safety property on states that are written by hand, including the legal states that come closest
-// to violating it.
+// Tests each safety property except `core_invariants` on states that are written by hand, including the legal
+// states that come closest to violating the property.
 #include "lab/model_checker/safety.h"
 
 #include <gtest/gtest.h>
