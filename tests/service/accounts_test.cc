@@ -211,8 +211,8 @@ TEST(Accounts, ListsByGlobInPages) {
 }
 
 // Returns a valid request for `method`, serialized. Handlers validate a request before they check its token,
-// so an invalid request would never reach the token check. The empty request is valid for every method that
-// is not listed here.
+// so an invalid request would never reach the token check. A method that is not listed here gets the empty
+// request, which is valid for the remaining methods that need a token.
 std::string well_formed_request_of(const std::string& method) {
   std::map<std::string, std::string> texts = {
       {"ChangePassword", "password: 'password one' new_password: 'password two'"},

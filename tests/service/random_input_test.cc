@@ -104,7 +104,8 @@ FieldTexts create_integrations(Api& api, const User& admin, const std::string& n
   return texts;
 }
 
-// Returns true if the request is about a room or a thread, and cannot name a direct conversation instead.
+// Returns true if the request has a field for a room, conversation or thread id, and no `recipient` or `peer`
+// field to use instead. Returns false for admin operations and for the methods of bots, hooks and push.
 bool needs_room_or_thread(const service::MethodInfo& method, const Message& request) {
   const auto has = [&](const char* name) {
     return request.GetDescriptor()->FindFieldByName(name) != nullptr;
