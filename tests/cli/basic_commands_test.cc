@@ -187,7 +187,7 @@ TEST(Cli, UsageErrorGoesToStderrWithExitCode2) {
   EXPECT_THAT(cli.run({"--servers", "http://localhost:7700", "inbox"}).err, HasSubstr("\"localhost:7700\""));
 }
 
-TEST(Cli, EveryCommandHasHelpWithAnExample) {
+TEST(Cli, BasicCommandsHaveHelpWithAnExample) {
   const CliRunner cli("");
   EXPECT_EQ(cli.run({"--help"}).exit_code, 0);
   for (const std::string command :

@@ -96,10 +96,15 @@ TEST(WriteOutcomeTracker, ForeignServerCausesRetryAndKeepsOutcome) {
 }
 
 TEST(WriteOutcomeTracker, ErrorWithoutErrorInfoIsUnknown) {
-  WriteOutcomeTracker write(false, kIdTime_ms);
-  EXPECT_EQ(write.on_error(lost_reply()), RetryDecision::retry);
-  EXPECT_TRUE(write.is_unknown());
-  EXPECT_EQ(write.error().outcome, base::Outcome::unknown);
+  // An error without an ErrorInfo has an uncertain delivery, which overrides the error's own outcome.
+  for (const base::Outcome outcome : {base::Outcome::unknown, base::Outcome::refused}) {
+    AttemptError attempt = lost_reply();
+    attempt.error.outcome = outcome;
+    WriteOutcomeTracker write(false, kIdTime_ms);
+    EXPECT_EQ(write.on_error(attempt), RetryDecision::retry);
+    EXPECT_TRUE(write.is_unknown());
+    EXPECT_EQ(write.error().outcome, base::Outcome::unknown);
+  }
 }
 
 // Scenario J22: the first attempt commits, its reply is lost, and the retry is refused because of overload.

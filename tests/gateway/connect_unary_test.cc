@@ -162,12 +162,22 @@ TEST_F(Connect, UnsupportedContentTypeReturns415) {
 }
 
 TEST_F(Connect, NonPostRequestReturns405AndWritesNothing) {
+  // The request is valid except for its HTTP method. The message is both in the body and in the query, where
+  // Connect puts the message of a GET request.
+  const std::string target = kAccounts +
+                             "CreateAccount?connect=v1&encoding=json&message="
+                             "%7B%22name%22%3A%22alice%22%2C%22password%22%3A%22password%20one%22%7D";
+  const std::string body = R"({"name":"alice","password":"password one"})";
   for (const char* verb : {"GET", "HEAD", "PUT", "DELETE", "PATCH", "TRACE"}) {
-    const auto reply = round_trip(verb, kAccounts + "CreateAccount?connect=v1&encoding=json&message=%7B%7D");
+    const auto reply = round_trip(verb, target, {{"Content-Type", kJson}}, body);
     EXPECT_EQ(reply.status, 405) << verb;
     EXPECT_EQ(reply.header("allow"), "POST");
   }
   EXPECT_EQ(api_.node.writes(), 0U);
+  // Writes are asynchronous, so also check that the name is still free and that only the POST writes.
+  const auto created = post_json(target, body);
+  EXPECT_EQ(created.status, 200) << created.body;
+  EXPECT_EQ(api_.node.writes(), 1U);
 }
 
 TEST_F(Connect, UnknownMethodOrPathReturns404) {
@@ -260,7 +270,7 @@ TEST_F(Connect, RoutesEveryUnaryMethodByName) {
   }
 }
 
-TEST_F(Connect, ClientDisconnectDoesNotCancelWrite) {
+TEST_F(Connect, WriteThatReachedTheNodeCompletesAfterHttp1ClientCloses) {
   const User alice = api_.create_account("alice");
   const auto before = api_.node.writes();
   api_.node.hold_requests(true);

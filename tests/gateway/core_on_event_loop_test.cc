@@ -32,7 +32,11 @@ TEST(CoreOnEventLoop, IteratesWhenWokenOrDueButNotAfterEnd) {
     core->wake();
     core->wake();
   });
-  EXPECT_TRUE(parley::testing::wait_until([&] { return iterations == 2; })) << "one for both";
+  EXPECT_TRUE(parley::testing::wait_until([&] { return iterations >= 2; }));
+  // The event loop runs all deferred tasks before the next posted task, so the count is final after this
+  // call.
+  loop->run_and_wait([] {});
+  EXPECT_EQ(iterations, 2) << "two wake-ups in one task cause only one iteration";
   interval = milliseconds(1);
   core->wake();
   EXPECT_TRUE(parley::testing::wait_until([&] { return iterations > 10; }))

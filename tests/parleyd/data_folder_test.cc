@@ -154,7 +154,7 @@ TEST_F(DataFolder, SettingAsideFailsIfTheFolderOrItsLogCannotBeExamined) {
 
 TEST_F(DataFolder, ResetAcceptsAMissingFolder) { EXPECT_TRUE(empty_data_folder(*files_, path_ / "absent")); }
 
-TEST_F(DataFolder, NetworkFileSystemCausesOnlyAWarning) {
+TEST_F(DataFolder, SharedFolderWarningIsReturnedForNfsButNotForExt4) {
   constexpr std::uint64_t kNfs = 0x6969;
   constexpr std::uint64_t kExt4 = 0xef53;
   EXPECT_THAT(shared_folder_warning("/srv/parley", kNfs).value_or(""),

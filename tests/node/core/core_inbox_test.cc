@@ -5,8 +5,11 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <chrono>
 #include <future>
 #include <vector>
+
+#include "tests/support/wait_until.h"
 
 namespace parley::node {
 namespace {
@@ -14,10 +17,14 @@ namespace {
 struct CountingThread final : CoreThread {
   void start(Iteration /*iteration*/) override {}
   void wake() override { ++wakes; }
-  [[nodiscard]] bool is_current_thread() const override { return is_core_thread; }
+  [[nodiscard]] bool is_current_thread() const override {
+    ++thread_checks;
+    return is_core_thread;
+  }
   void stop() override {}
 
   std::atomic<int> wakes = 0;
+  mutable std::atomic<int> thread_checks = 0;
   bool is_core_thread = false;
 };
 
@@ -27,6 +34,23 @@ std::vector<std::uint64_t> batch_numbers(const std::deque<CoreEvent>& events) {
     found.push_back(std::get<BatchPersisted>(event).batch_number);
   }
   return found;
+}
+
+// Starts push_blocking() on another thread, and waits until that call has blocked or returned. The inbox
+// calls is_current_thread() only when it is full, and then holds its mutex until the push blocks. So the
+// test's next call to the inbox cannot overtake the push.
+std::future<bool> start_push(CoreInbox& inbox, const CountingThread& core, std::uint64_t batch_number) {
+  const int checks_before = core.thread_checks;
+  auto push = std::async(std::launch::async, [&inbox, batch_number] {
+    return inbox.push_blocking(BatchPersisted{batch_number});
+  });
+  const auto has_returned = [&push] {
+    return push.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+  };
+  EXPECT_TRUE(
+      parley::testing::wait_until([&] { return core.thread_checks > checks_before || has_returned(); }));
+  EXPECT_FALSE(has_returned()) << "the push of batch " << batch_number << " did not block";
+  return push;
 }
 
 TEST(CoreInbox, KeepsOrderAndWakesCoreOncePerIteration) {
@@ -45,11 +69,10 @@ TEST(CoreInbox, RejectsOrBlocksWhenFullAndRejectsWhenClosed) {
   CoreInbox inbox(1, core);
   ASSERT_TRUE(inbox.try_push(BatchPersisted{1}));
   EXPECT_FALSE(inbox.try_push(BatchPersisted{2}));
-  auto blocked_push =
-      std::async(std::launch::async, [&inbox] { return inbox.push_blocking(BatchPersisted{3}); });
+  auto blocked_push = start_push(inbox, core, 3);
   EXPECT_THAT(batch_numbers(inbox.take_all()), ::testing::ElementsAre(1));
   EXPECT_TRUE(blocked_push.get());
-  blocked_push = std::async(std::launch::async, [&inbox] { return inbox.push_blocking(BatchPersisted{4}); });
+  blocked_push = start_push(inbox, core, 4);
   inbox.close();
   EXPECT_FALSE(blocked_push.get());
   EXPECT_FALSE(inbox.try_push(BatchPersisted{5}));

@@ -144,12 +144,12 @@ TEST_F(RaftLogTest, DiskStallEndsWhenSlowWriteCompletesDespiteNewerWrites) {
   }
 }
 
-TEST_F(RaftLogTest, PausedProcessDoesNotCountAsDiskStall) {
+TEST_F(RaftLogTest, PendingWriteCountsAsDiskStallAfterSeveralTicksButNotAfterOne) {
   lead();
   ASSERT_TRUE(log_.propose(base::Payload("x")));
   process_output();
-  // One tick stands for a pause of the process with a write pending. However long the pause was, the core
-  // loop calls tick() only once afterwards.
+  // A single tick must not count as a stall, because the core loop calls tick() only once after a pause of
+  // the process, however long the pause was.
   tick();
   EXPECT_EQ(log_.ineligibility_reason(), "");
   EXPECT_EQ(timeouts_now_, 0);

@@ -186,6 +186,7 @@ TEST(PeerCodec, EncodedSizeStaysCloseToEstimate) {
   for (const PeerMessage& message : one_of_each()) {
     const std::size_t real = encode_frame({&message, 1}).size();
     EXPECT_LE(real, estimated_size_bytes(message) + 160) << "kind " << message.index();
+    EXPECT_LE(estimated_size_bytes(message), real + 200) << "kind " << message.index();
   }
 }
 

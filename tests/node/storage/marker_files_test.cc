@@ -30,6 +30,10 @@ TEST(MarkerFiles, JoinMarkerIsNotOverlookedAfterADiskError) {
     disk.inject(sim::DiskFault::fails, fault_at);
     const auto folder = open_simulated_folder(disk, 1);
     EXPECT_TRUE(!folder || folder->must_join) << "operation " << fault_at << " failed";
+    if (fault_at == kOperationsOfAStart - 1) {
+      EXPECT_FALSE(disk.has_injected()) << "kOperationsOfAStart is too small to cover a whole start";
+    }
+    EXPECT_TRUE(folder || disk.has_injected()) << "the start failed without a disk error: " << folder.error();
   }
 }
 

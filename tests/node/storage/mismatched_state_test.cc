@@ -9,6 +9,7 @@
 #include <string>
 
 #include "node/storage/data_folder.h"
+#include "node/storage/snapshot_files.h"
 #include "tests/node/support/test_cluster.h"
 #include "tests/support/wait_until.h"
 
@@ -246,6 +247,7 @@ TEST_F(WrongState, StateBehindLogAfterKillIsKept) {
   }
   EXPECT_EQ(inbox().size(), 4U);
   EXPECT_THAT(files(), Not(Contains(StartsWith("state.db.of-"))));
+  EXPECT_THAT(files(), Not(Contains(StartsWith(kQuarantinedFile))));
 }
 
 }  // namespace

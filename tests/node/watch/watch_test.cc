@@ -417,7 +417,9 @@ TEST(EventRing, LimitsTotalSizeInBytes) {
   for (std::uint64_t at = 1; at <= 10; ++at) {
     ring.push(base::Position(at), {event_at(at)});
   }
-  EXPECT_GE(ring.floor(), base::Position(8));
+  // Each event counts as a little more than 256 bytes, so exactly two fit.
+  ASSERT_EQ(ring.floor(), base::Position(8));
+  EXPECT_THAT(ring.events_after(base::Position(8)), SizeIs(2));
 }
 
 }  // namespace
