@@ -3,8 +3,8 @@
 //
 // An option may appear anywhere after the name of the command that declares it, with two exceptions:
 // - Once a free-text argument (Arity::text) has begun, an option is recognized only if it has
-//   Option::may_follow_text and no more text follows it. Otherwise the option becomes part of the text.
-//   However, an unknown option at the end of the text is a usage error.
+//   Option::may_follow_text and no more text follows it. Any other option becomes part of the text, except
+//   that an unknown option at the end of the text is a usage error.
 // - No word after "--" is an option. If the text has already begun, the "--" itself also becomes part of the
 //   text.
 #pragma once

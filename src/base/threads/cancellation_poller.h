@@ -2,7 +2,7 @@
 // that accepts a stop token, but cannot call such a function itself.
 //
 // The constructor calls `is_cancelled` once. After that, the poller's own thread calls the function once per
-// interval, until it returns true, `stop` is stopped, or the poller is destroyed.
+// interval, until the poller's token is stopped (see token()) or the poller is destroyed.
 #pragma once
 
 #include <chrono>

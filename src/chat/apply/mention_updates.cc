@@ -53,9 +53,9 @@ class AddresseeChange {
     return accounts;
   }
 
-  // Returns how many activity items to charge for one account. In a thread, a mention by name or with @here
-  // can also make the account follow the thread, which creates a second item. So in a thread, every account
-  // in the audience `individuals` counts twice, even one that is only quoted. @all counts once.
+  // Returns how many activity items to count against a budget for each account in `audience`. In a thread,
+  // each of the `individuals` counts twice, because a mention by name or with @here can also make the account
+  // follow the thread, which creates a second item.
   [[nodiscard]] std::size_t items_per_account(ChangeAudience audience) const {
     return audience == ChangeAudience::individuals && !after_.thread.is_none() ? 2 : 1;
   }

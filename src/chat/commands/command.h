@@ -11,8 +11,8 @@
 // - validate() is optional. It makes the checks that are specific to this command. Each field also gets the
 //   general checks for its type.
 // - required_format() is optional. It returns the state format that the command needs, if that depends on the
-//   fields' values. Without this function, the command needs kSinceFormat. If it carries an Origin, it needs
-//   the newer of kSinceFormat and Origin::format, which counts as format 2 if absent.
+//   fields' values. Without this function, the command needs kSinceFormat, or the format in its Origin if
+//   that is newer. An Origin without a format counts as format 2.
 #pragma once
 
 #include <cstdint>

@@ -20,8 +20,8 @@ struct Mentions {
   std::vector<std::string> names;
   bool all = false;   // The text contains @all.
   bool here = false;  // The text contains @here.
-  // For @here, distinct accounts that are online. The state machine ignores non-members, and mentions at most
-  // kMaxHereMentions of the others.
+  // For @here, distinct accounts that are online. The state machine mentions only those that are members of
+  // the room, up to kMaxHereMentions.
   std::vector<AccountId> online;
   bool operator==(const Mentions&) const = default;
 };
