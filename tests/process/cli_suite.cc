@@ -195,7 +195,8 @@ TEST_F(CliSuite, RetryWithPrintedRequestIdSendsOnlyOnce) {
 }
 
 // The first attempt reaches the node, but its reply is lost. Once the CLI has reported that it is retrying,
-// the proxy stops dropping replies.
+// the proxy stops dropping replies. This test covers only the lost reply of scenario J22. For retries that
+// are refused because of overload, see CliOutcome.J22_OverloadUntilTimeoutIsReportedAsUnknown.
 TEST_F(CliSuite, J22_LostReplyIsReportedAsUnknownUntilRetrySucceeds) {
   FaultyProxy proxy(cluster_.client_address(cluster_.wait_for_leader()));
   const CliRunner through_proxy(to_string(proxy.address()));

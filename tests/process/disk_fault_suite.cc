@@ -59,7 +59,7 @@ class DiskFaultSuite : public ::testing::Test {
     }
     return inbox;
   }
-  // Runs scenario J2. Sends a message while one follower (`other`) is frozen. On the second follower
+  // Runs scenario J2. Sends a message while one follower (`other`) is down. On the second follower
   // (`victim`), log syncs stall or fail, depending on `sync`. The victim then restarts with a working disk.
   // The leader and the victim now form a majority, so the message is acknowledged. Finally the victim loses
   // power and the leader is killed for good. The message must survive.
@@ -76,7 +76,9 @@ void DiskFaultSuite::run_j2(LogSync sync) {
   const int other = cluster_.all_but(leader)[1];
   sign_up_ann();
   cluster_.wait_until_applied(cluster_.ids(), send_text(*client_for({leader}), "ann", "before"));
-  cluster_.freeze(other);
+  // Kill the node instead of freezing it. A frozen node would later read the entry from its socket buffer,
+  // and the message would survive even if the victim had lost it.
+  cluster_.stop(other, SIGKILL);
   faults(victim).set_log_sync(sync);
   std::uint64_t position = 0;
   std::jthread sender(
@@ -96,7 +98,7 @@ void DiskFaultSuite::run_j2(LogSync sync) {
   cluster_.stop(victim, SIGKILL);
   [[maybe_unused]] const int pages = faults(victim).lose_power(cluster_.data_folder(victim));
   cluster_.stop(leader, SIGKILL);
-  cluster_.thaw(other);
+  cluster_.start(other);
   cluster_.start(victim);
   cluster_.wait_for_leader_among({victim, other});
   for (const int node : {victim, other}) {
@@ -244,7 +246,7 @@ TEST(SmallDiskSuite, J19_LeaderWithFullStateDiskHandsOverAndKeepsServing) {
     EXPECT_EQ(inbox_of(cluster, {node}, workload.recipient_token()), workload.acknowledged())
         << "node " << node;
   }
-  EXPECT_THAT(cluster.log(full), Not(HasSubstr("panic")));
+  EXPECT_THAT(cluster.log(full), Not(HasSubstr("stopped by a broken invariant")));
 }
 
 // Three nodes, each with its log and its state on the same small disk.

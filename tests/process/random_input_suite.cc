@@ -101,6 +101,15 @@ class RandomInputSuite : public ::testing::TestWithParam<const MethodDescriptor*
     return rows_unaffected_by_refusals(state);
   }
 
+  // Sends a truncated field tag, which no method can decode. This gives every method at least one refusal.
+  // Mutations cannot guarantee one, because some requests have no fields or accept any value.
+  void expect_undecodable_request_is_refused(const MethodDescriptor& method) {
+    const auto response = raw_api(1).call_bytes(method.service()->full_name(), method.name(), user_->token(),
+                                                "\xff", std::chrono::seconds(60));
+    ASSERT_FALSE(response.has_value()) << "an undecodable request was accepted";
+    EXPECT_TRUE(response.error().outcome == base::Outcome::refused) << response.error().message;
+  }
+
   static std::unique_ptr<Cluster> shared_cluster;
 
   CaseContext context_;
@@ -163,6 +172,7 @@ TEST_P(RandomInputSuite, RefusedRequestsChangeNothing) {
     }
     rows = rows_at(node);
   }
+  expect_undecodable_request_is_refused(method);  // The last loop below checks that no row has changed.
   // At most a quarter of the outcomes may be unknown. Streams are exempt from this limit, because a stream
   // without events ends with its timeout, which counts as unknown.
   EXPECT_TRUE(method.server_streaming() || unknown <= kRoundsPerMethod / 4) << unknown << " are unknown";

@@ -433,7 +433,9 @@ TEST_F(RetrySuite, ReturnsFirstResultAfterRecipientIsDeleted) {
   message.set_body("once");
   message.set_request_id(new_request_id());
   client->set_token(ann);
-  const std::string first = describe_outcome(client->send_message(message));
+  const auto outcome = client->send_message(message);
+  const std::string first = describe_outcome(outcome);
+  ASSERT_TRUE(std::holds_alternative<client::Done<v1::SendMessageResponse>>(outcome)) << first;
   client->set_token(bob);
   v1::DeleteAccountRequest delete_request;
   delete_request.set_password("correct horse");

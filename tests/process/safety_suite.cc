@@ -296,9 +296,26 @@ int count_conversations_of(const Cluster& cluster, const std::string& token) {
   return page ? page->conversations_size() : -1;
 }
 
+// Counts the `sends` that lie between the first `steps` other log entries after position `deleted_at`. A
+// sweep of at least `steps` steps cannot end before the last of those entries, so no send after the sweep
+// counts.
+std::uint64_t count_sends_between_steps(const std::vector<MessageRecord>& sends, std::uint64_t deleted_at,
+                                        int steps) {
+  std::uint64_t count = 0;
+  int other_entries = 0;
+  for (std::uint64_t position = deleted_at + 1; other_entries < steps; ++position) {
+    if (std::ranges::find(sends, position, &MessageRecord::id) == sends.end()) {
+      ++other_entries;
+    } else if (other_entries > 0) {
+      ++count;
+    }
+  }
+  return count;
+}
+
 // Creates an account, sends it many messages from the session with the token `dan`, and deletes the new
 // account. The cluster then sweeps the rows of those messages. Returns how many messages other users sent
-// between the deletion and the moment when the test saw that the sweep had ended.
+// between the steps of the sweep.
 std::uint64_t count_sends_during_sweep(Cluster& cluster, const std::string& dan, int round) {
   constexpr int kSenders = 16;
   constexpr int kMessages = 4'000;
@@ -346,7 +363,7 @@ std::uint64_t count_sends_during_sweep(Cluster& cluster, const std::string& dan,
              swept_at - deleted_at, interleaved_sends);
   // The sweep needs at least this many entries, not counting the workload's sends.
   EXPECT_GE(swept_at - deleted_at - interleaved_sends, std::uint64_t{kMessages / kRowsPerCommand});
-  return interleaved_sends;
+  return count_sends_between_steps(workload.acknowledged(), deleted_at, kMessages / kRowsPerCommand);
 }
 
 // J9: when an account with many received messages is deleted, the messages disappear for both sides at once.
