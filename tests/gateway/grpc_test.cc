@@ -304,17 +304,23 @@ TEST_F(GrpcApi, GzipIsTheOnlyCompressionAndIsLimitedAfterInflating) {
   EXPECT_TRUE(send(GRPC_COMPRESS_GZIP, base::kMaxBodyBytes).ok());
 }
 
-TEST_F(GrpcApi, CallFailsAtClientDeadline) {
+TEST_F(GrpcApi, ClientDeadlineReachesTheNodeAndEndsTheCall) {
   const User alice = api_.create_account("alice");
+  const auto send = [&](std::chrono::milliseconds timeout) {
+    grpc::ClientContext context;
+    authorize(context, alice);
+    context.set_deadline(std::chrono::system_clock::now() + timeout);
+    v1::SendMessageRequest request;
+    request.set_recipient("alice");
+    request.set_body("hello");
+    v1::SendMessageResponse response;
+    return messages_->SendMessage(&context, request, &response).error_code();
+  };
+  ASSERT_EQ(send(50s), grpc::StatusCode::OK);  // The default deadline is 10 s, and the maximum is 60 s.
+  EXPECT_GT(api_.node.last_write_deadline(), std::chrono::steady_clock::now() + 10s);
+  EXPECT_LT(api_.node.last_write_deadline(), std::chrono::steady_clock::now() + 55s);
   api_.node.hold_requests(true);
-  grpc::ClientContext context;
-  authorize(context, alice);
-  context.set_deadline(std::chrono::system_clock::now() + 50ms);
-  v1::GetAccountRequest request;
-  request.set_name("alice");
-  v1::GetAccountResponse response;
-  const auto status = accounts_->GetAccount(&context, request, &response);
-  EXPECT_EQ(status.error_code(), grpc::StatusCode::DEADLINE_EXCEEDED);
+  EXPECT_EQ(send(50ms), grpc::StatusCode::DEADLINE_EXCEEDED);
   api_.node.hold_requests(false);
 }
 

@@ -50,17 +50,20 @@ TEST_F(Limits, HeadersAreAtMost16KiB) {
 
 TEST_F(Limits, BodyIsAtMostOneMibPlusEnvelopeHeader) {
   const User alice = api_.create_account("alice");
-  const auto fits =
-      post_json(kAccounts + "GetAccount",
-                R"({"name":"alice","x":")" + std::string(base::kMaxRequestBytes - 100, 'x') + "\"}",
-                alice.authorization());
+  constexpr std::size_t kLimitBytes = base::kMaxRequestBytes + 5;
+  std::string largest = R"({"name":"alice","x":")";
+  largest.resize(kLimitBytes - 2, 'x');
+  largest += "\"}";
+  const auto fits = post_json(kAccounts + "GetAccount", largest, alice.authorization());
   EXPECT_EQ(fits.status, 200) << fits.body;
   // A Content-Length over the limit is rejected before any of the body is read.
-  const auto announced =
-      rejection_for("POST " + kAccounts + "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
-                    "\r\nContent-Length: 99999999\r\n\r\n");
-  EXPECT_EQ(announced.status, 413);
-  EXPECT_EQ(announced.body, gateway::error_json(base::request_too_large(99'999'999)));
+  for (const std::size_t length : {kLimitBytes + 1, std::size_t{99'999'999}}) {
+    const auto announced =
+        rejection_for("POST " + kAccounts + "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
+                      "\r\nContent-Length: " + std::to_string(length) + "\r\n\r\n");
+    EXPECT_EQ(announced.status, 413) << length;
+    EXPECT_EQ(announced.body, gateway::error_json(base::request_too_large(length)));
+  }
   // A chunked body announces no length, so it is rejected once it exceeds the limit.
   std::string chunked = "POST " + kAccounts + "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
                         "\r\nTransfer-Encoding: chunked\r\n\r\n";
@@ -240,8 +243,10 @@ TEST_F(ShortTimeouts, IncompleteRequestGets408) {
 TEST_F(ShortTimeouts, IdleConnectionIsClosedWithoutResponse) {
   auto fresh = connect();
   EXPECT_FALSE(fresh.read_reply());
+  EXPECT_TRUE(fresh.is_closed_by_peer());
   auto used = connect();
   EXPECT_EQ(used.round_trip("GET", "/healthz").status, 200);
+  EXPECT_FALSE(used.read_reply());
   EXPECT_TRUE(used.is_closed_by_peer());
 }
 

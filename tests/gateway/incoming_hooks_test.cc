@@ -335,7 +335,7 @@ TEST_F(HookUrlWithOwnWorkers, FullWorkersRefuseANewPostButNotOneThatMayHaveBeenP
   EXPECT_EQ(message_count(), 1);
 }
 
-TEST(HookUrlWithoutTls, IsNeverRedirected) {
+TEST(HookUrlWithoutTls, CountsAsARequestFromAProgram) {
   EXPECT_TRUE(gateway::is_from_program({.verb = gateway::Verb::get, .path = "/hooks/abc"}));
 }
 

@@ -33,7 +33,7 @@ class WebAppFiles : public ::testing::Test {
   }
 };
 
-TEST_F(WebAppFiles, ServesSmallestAcceptedEncoding) {
+TEST_F(WebAppFiles, PrefersBrotliThenGzipAmongAcceptedEncodings) {
   struct Row {
     const char* accepted;
     const char* coding;

@@ -421,7 +421,10 @@ TEST_F(Writer, LaterExportDoesNotGiveAnIntegrationsBotThePostsOfAnotherName) {
   ASSERT_EQ(run(), "");
   EXPECT_EQ(counts.bots, 0U) << "a further name does not count towards the limit on bots";
   EXPECT_EQ(counts.disabled_people, 1U);
-  EXPECT_EQ(texts("general"), Texts({"m1", "m2", "m3"}));
+  ASSERT_EQ(texts("general"), Texts({"m1", "m2", "m3"}));
+  const std::vector<chat::Message> posts = messages("general");
+  EXPECT_EQ(posts[1].sender, posts[0].sender);
+  EXPECT_NE(posts[2].sender, posts[0].sender);
 }
 
 }  // namespace

@@ -1,2 +1,2 @@
 list(APPEND operations_test_sources cluster_helpers_test.cc node_cluster_access_test.cc)
-list(APPEND operations_test_depends node_test_cluster)
+list(APPEND operations_test_depends node_test_cluster parley_test_service)

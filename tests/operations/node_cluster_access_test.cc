@@ -14,6 +14,8 @@
 #include "operations/cluster/node_id_reservation.h"
 #include "operations/cluster/restore_guard.h"
 #include "tests/node/support/test_cluster.h"
+#include "tests/service/local_node.h"
+#include "tests/support/test_folder.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::operations {
@@ -167,7 +169,7 @@ TEST_F(RealClusterAccess, StuckHandlersDelayNeitherWritesNorTheShutdownOfTheSend
   EXPECT_EQ(failure_reason(at(1).read("a", node::ReadMode::stale)), "SHUTTING_DOWN");
 }
 
-TEST_F(RealClusterAccess, StopEndsAReadThatWaitsForALeader) {
+TEST_F(RealClusterAccess, ALinearizableReadWithoutAQuorumFailsWithShuttingDownAtStop) {
   start();
   for (const std::uint32_t id : {2U, 3U}) {
     access_.erase(id);
@@ -177,6 +179,21 @@ TEST_F(RealClusterAccess, StopEndsAReadThatWaitsForALeader) {
       std::async(std::launch::async, [this] { return at(1).read("a", node::ReadMode::linearizable); });
   EXPECT_TRUE(at(1).read("a", node::ReadMode::stale).has_value());
   at(1).stop();
+  EXPECT_EQ(failure_reason(waiting.get()), "SHUTTING_DOWN");
+}
+
+// A real node does not show when a read has begun to wait, so this test uses a node that holds the read.
+TEST(LocalClusterAccess, StopEndsAReadThatIsAlreadyWaiting) {
+  const parley::test::TestFolder folder;
+  parley::test::LocalNode local_node(folder.path());
+  NodeClusterAccess access(local_node);
+  local_node.hold_requests(true);
+  auto waiting =
+      std::async(std::launch::async, [&access] { return access.read("a", node::ReadMode::linearizable); });
+  EXPECT_TRUE(testing::wait_until([&local_node] { return local_node.held_count() == 1; }));
+  access.stop();
+  EXPECT_EQ(waiting.wait_for(kPatientTimeout), std::future_status::ready);
+  local_node.hold_requests(false);  // Ends the read if stop() did not, so that a failing test does not hang.
   EXPECT_EQ(failure_reason(waiting.get()), "SHUTTING_DOWN");
 }
 
