@@ -166,8 +166,8 @@ TEST(Retry, ARefusalDecidedInTheLogIsFinal) {
   EXPECT_TRUE(first.error().is_final());
 }
 
-// J16: a request id from the future is not executed. The error carries the server's time, from which the
-// client can make a valid id.
+// J16: a write is refused if the time in its request id is more than a minute in the future. The error
+// carries the server's time, from which the client can make a valid id.
 TEST(Retry, J16_RequestIdFarInTheFutureIsRefusedWithTheServerTime) {
   Api api;
   const User alice = api.create_account("alice");

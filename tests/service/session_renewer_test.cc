@@ -99,7 +99,7 @@ TEST(SessionRenewal, CallsDoNotWaitAndShareOneRenewal) {
 }
 
 // Right after an upgrade from a release that does not renew sessions, all sessions older than a day are due
-// for renewal. A stream renews its session when it sends a heartbeat. Every stream sends one in each
+// for renewal. A watch renews its session when it sends a heartbeat. Every watch sends one in each
 // heartbeat interval, so many renewals are requested within a short time. The renewer must spread those
 // renewals out without dropping any.
 TEST(SessionRenewal, LimitsConcurrentRenewalsButEventuallyRenewsAll) {

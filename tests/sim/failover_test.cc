@@ -189,7 +189,7 @@ TEST(Failover, LeaderStaysWhenItsApplyThreadPausesBriefly) {
   EXPECT_TRUE(result.has_recovered);
 }
 
-// While the hang lasts, no node is eligible to lead.
+// Each node detects its hang after 10 seconds. From then until the hang ends, no node is eligible to lead.
 TEST(Failover, ClusterRecoversAfterAllApplyThreadsHang) {
   for (const std::uint32_t nodes : {1U, 3U}) {
     EXPECT_TRUE(run_apply_hang({.nodes = nodes}, HungNodes::all, Duration(14'000'000)).has_recovered)

@@ -66,7 +66,7 @@ TEST(MembershipStatus, ListsVotersThroughoutTheirDemotion) {
 
 // The leader demotes a voter to a learner once the voter has been unresponsive for 10 seconds
 // (docs/protocol.md, rule 12). With two of five voters down, a majority needs all three running nodes. A
-// pause of any of them therefore causes an election. If each election restarted the 10 seconds, frequent
+// long pause of any of them therefore causes an election. If each election restarted the 10 seconds, frequent
 // pauses would prevent the demotion just when the cluster needs it most.
 TEST(MembershipStatus, FailedVotersAreDemotedDespiteFrequentElections) {
   SimulatedCluster cluster({.nodes = 5}, {});

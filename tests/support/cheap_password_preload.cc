@@ -3,8 +3,8 @@
 // starts new nodes and creates new accounts.
 //
 // A stored hash includes its cost parameters, so verification needs no change. With this library, logins
-// finish sooner and a node's peak memory is up to 64 MiB lower. A suite that needs slow logins, or that
-// checks a node's memory, must call parley_use_real_password_cost in its CMakeLists.txt.
+// finish sooner, and each busy hashing thread uses about 64 MiB less memory. A suite that needs slow logins,
+// or that checks a node's memory, must call parley_use_real_password_cost in its CMakeLists.txt.
 #include <dlfcn.h>
 #include <sodium.h>
 

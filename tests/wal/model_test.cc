@@ -112,7 +112,8 @@ class RandomLogRun {
       ++faults_;
       with_failed_step_.push_back(std::exchange(with_pending_step_, acknowledged_));
     }
-    // The process exits after any other error, and the machine may also lose power.
+    // The log stays in use after a `fills_disk` fault. After any other fault, the process exits, and the
+    // machine may also lose power.
     if (!fills_disk && injects && disk_.has_injected()) {
       crash_or_kill();
     }
