@@ -38,7 +38,8 @@ TEST(S3CredentialsFile, AcceptsTheUsualForms) {
          "aws_access_key_id=ID\r\naws_secret_access_key=se/cr+et=\r\n"),
         "[backup]\naccess_key = ID\nsecret_key = se/cr+et=\n",
         "export AWS_ACCESS_KEY_ID=\"ID\"\nexport AWS_SECRET_ACCESS_KEY='se/cr+et='\n",
-        "Access key ID,Secret access key\r\nID,se/cr+et=\r\n", "ID:se/cr+et=\n", " ID \nse/cr+et=\n\n"}) {
+        "Access key ID,Secret access key\r\nID,se/cr+et=\r\n",
+        "Access key ID,Secret access key\nID,se/cr+et=,", "ID:se/cr+et=\n", " ID \nse/cr+et=\n\n"}) {
     EXPECT_TRUE(parse_s3_credentials(text) == (S3Credentials{"ID", "se/cr+et=", ""})) << text;
   }
   for (const char* text : {"", "ID", "aws_access_key_id = ID", "ID:two words",

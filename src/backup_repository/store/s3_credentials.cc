@@ -58,8 +58,12 @@ std::map<std::string, S3Credentials> parse_labelled_lines(const std::vector<std:
   return profiles;
 }
 
-// Returns the fields of a CSV line, including the empty ones, so that each field stays in its column.
+// Returns the fields of a CSV line. Empty fields are dropped only at the end of the line, so that each other
+// field stays in its column.
 std::vector<std::string_view> csv_fields(std::string_view line) {
+  while (line.ends_with(',')) {
+    line.remove_suffix(1);
+  }
   return line | std::views::split(',') |
          std::views::transform([](auto field) { return std::string_view(field); }) |
          std::ranges::to<std::vector>();
@@ -70,7 +74,7 @@ S3Credentials parse_unlabelled_lines(const std::vector<std::string_view>& lines)
   if (lines.size() == 2 && lines[0].contains(',')) {
     const auto labels = csv_fields(lines[0]);
     const auto values = csv_fields(lines[1]);
-    for (std::size_t i = 0; labels.size() == values.size() && i < labels.size(); ++i) {
+    for (std::size_t i = 0; values.size() <= labels.size() && i < values.size(); ++i) {
       set_credential(credentials, labels[i], values[i]);
     }
     return credentials;
