@@ -103,5 +103,16 @@ TEST_P(Script, MatchesExpectedOutput) {
 INSTANTIATE_TEST_SUITE_P(All, Script, ::testing::ValuesIn(scenario_names()),
                          [](const auto& scenario) { return scenario.param; });
 
+TEST(ScriptedCluster, QuietCommandStillReportsAViolation) {
+  ScriptedCluster cluster;
+  for (const char* line :
+       {"cluster voters=1", "campaign 1", "stabilize quiet=1", "crash 1", "restart 1 lose=1",
+        "set-log 1 terms=2",  // Replaces the committed entry 2.
+        "campaign 1"}) {
+    ASSERT_EQ(cluster.run(line), "") << line;
+  }
+  EXPECT_EQ(cluster.run("stabilize quiet=1"), "  BROKEN: two entries were committed at one index\n");
+}
+
 }  // namespace
 }  // namespace parley::raft::testing

@@ -19,6 +19,20 @@
 #include "raft/internal/core_state.h"
 
 namespace parley::raft::testing {
+namespace {
+
+// Returns the lines of a command's output that report a violated invariant.
+std::string violations_in(const std::string& printed) {
+  std::string violations;
+  for (const std::string& line : split(printed, '\n')) {
+    if (line.contains("BROKEN")) {
+      violations += line + "\n";
+    }
+  }
+  return violations;
+}
+
+}  // namespace
 
 const std::map<std::string, ScriptedCluster::Handler>& ScriptedCluster::handlers() {
   static const std::map<std::string, Handler> kHandlers = {
@@ -68,11 +82,8 @@ std::string ScriptedCluster::run(const std::string& line) {
   if (handler == handlers().end()) {
     throw std::invalid_argument("no such command: " + command.name);
   }
-  std::string printed = (this->*handler->second)(command);
-  if (command.has("quiet")) {
-    printed.clear();
-  }
-  return printed + check_invariants();
+  const std::string printed = (this->*handler->second)(command);
+  return (command.has("quiet") ? violations_in(printed) : printed) + check_invariants();
 }
 
 ScriptNode& ScriptedCluster::node(const std::string& word) {
