@@ -72,7 +72,7 @@ TEST(Durability, DoesNotMergeAcknowledgementsWithOtherPeerOrTermOrLowerIndex) {
   EXPECT_EQ(durability.release().size(), 4U);
 }
 
-TEST(Durability, NewTermDropsHeldMessages) {
+TEST(Durability, DroppedMessagesAreNotReleased) {
   Durability durability;
   durability.hold(ack(1, 5), true);
   durability.drop_held();

@@ -276,7 +276,7 @@ std::vector<std::pair<std::string, std::string>> fifth_format_writes(std::uint64
           {"SetChatName", "name: 'Acme'"}};
 }
 
-TEST_F(ActivityApi, ARetryAfterALostReplyGetsTheFirstResult) {
+TEST_F(ActivityApi, RetriesAfterALostReplySucceedWithTheSameResult) {
   for (const auto& [method, fields] : fifth_format_writes(room_, post(bob_, "question"), bob_, cat_)) {
     const std::string request = fmt::format("{} request_id: '{}'", fields, fresh_request_id(api_.node));
     api_.node.lose_next_reply();

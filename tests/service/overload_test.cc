@@ -310,7 +310,7 @@ TEST(Overload, WriteWithExpiredDeadlineIsNotProposed) {
   EXPECT_EQ(api.node.writes(), writes);
 }
 
-TEST(Overload, SessionMissingFromTheLocalStateIsLookedUpAfterAReadBarrier) {
+TEST(Overload, SessionMissingFromTheLocalStateIsAccepted) {
   Api api;
   const User alice = api.create_account("alice");
   api.node.freeze_stale_reads(true);
