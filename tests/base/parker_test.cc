@@ -22,6 +22,8 @@ TEST(Parker, WakeBeforeWaitIsRemembered) {
   EXPECT_GE(steady_clock::now(), until);
 }
 
+// This test has no assertion, because wait_until() returns nothing and a time limit would be flaky. No thread
+// calls wake(), so the test fails by hanging if a past deadline is treated as no deadline.
 TEST(Parker, DoesNotWaitForPastDeadline) {
   Parker parker;
   parker.wait_until(steady_clock::time_point::min());

@@ -35,11 +35,12 @@ TEST(RequestId, RejectsTextThatIsNotUuid7) {
   for (const std::string text : {
            "",
            "017f22e2-79b0-7cc3-98c4-dc0c0c07398",    // Too short.
+           "017f22e2-79b0-7cc3-98c4-dc0c0c07398f0",  // Too long.
            "017f22e2-79b0-4cc3-98c4-dc0c0c07398f",   // Version 4.
            "017f22e2-79b0-7cc3-18c4-dc0c0c07398f",   // Wrong variant.
            "017f22e2x79b0-7cc3-98c4-dc0c0c07398f",   // Missing dash.
            "017f22e2-79b0-7cc3-98c4-dc0c0c07398g",   // Not a hex digit.
-           "017f22e279b0-7cc3-98c4-dc0c0c07398f00",  // Misplaced dashes.
+           "017f22e-279b0-7cc3-98c4-dc0c0c07398f",   // Misplaced dash.
        }) {
     EXPECT_FALSE(parse_request_id(text).has_value()) << text;
   }

@@ -568,7 +568,7 @@ TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
 
 // Checks that the queries in kQueries scan no table. Unlike the test above, which reads the query plans, this
 // test uses SQLite's run-time counter of scanned rows.
-TEST(SqlCost, NoQueryScansATable) {
+TEST(SqlCost, ListedQueriesScanNoTable) {
   StatementTracer tracer;
   ChatHarness harness;
   const User ada = harness.create_account("ada");

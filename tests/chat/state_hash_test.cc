@@ -3,7 +3,9 @@
 #include <gmock/gmock.h>
 
 #include <SQLiteCpp/Database.h>
+#include <SQLiteCpp/Statement.h>
 
+#include <format>
 #include <limits>
 #include <random>
 #include <string>
@@ -190,7 +192,35 @@ TEST(StateHash, CoversTheTablesOfFormat7) {
   }
 }
 
+// Inserts a row into each table of the newest format in turn. The tables come from the schema, so a new table
+// is covered automatically. The table `state` is left out, because the rehash takes its row from memory.
 TEST(StateHash, RehashDetectsAChangeInAnyTable) {
+  ChatHarness harness;
+  harness.apply(RaiseFormat{kNewestStateFormat});
+  ASSERT_TRUE(harness.machine().commit());
+  ASSERT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::agrees);
+  SQLite::Database db(harness.path(), SQLite::OPEN_READWRITE, 1'000);
+  db.exec("PRAGMA wal_autocheckpoint = 0; PRAGMA synchronous = OFF");
+  std::vector<std::string> tables;
+  for (SQLite::Statement names(db, "SELECT name FROM sqlite_schema WHERE type = 'table' AND name != 'state'");
+       names.executeStep();) {
+    tables.push_back(names.getColumn(0).getString());
+  }
+  ASSERT_FALSE(tables.empty());
+  for (const std::string& table : tables) {
+    SCOPED_TRACE(table);
+    const std::string from_columns = " FROM pragma_table_info('" + table + "')";
+    const std::string columns = db.execAndGet("SELECT group_concat(name)" + from_columns).getString();
+    const std::string values =
+        db.execAndGet("SELECT group_concat('CAST(999 AS ' || type || ')')" + from_columns).getString();
+    ASSERT_EQ(db.exec(std::format("INSERT INTO {} ({}) VALUES ({})", table, columns, values)), 1);
+    EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::differs);
+    ASSERT_EQ(db.exec(std::format("DELETE FROM {} WHERE ({}) = ({})", table, columns, values)), 1);
+  }
+  EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::agrees);
+}
+
+TEST(StateHash, RehashDetectsChangesInFormat1TablesAlsoAfterARestart) {
   for (const char* sql : {
            "UPDATE account SET password_hash = 'mine' WHERE name = 'ada'",
            "UPDATE session SET expires_ms = expires_ms + 1",

@@ -2,6 +2,8 @@
 // scenario J9 in tests/scenarios.md.
 #include <gmock/gmock.h>
 
+#include <SQLiteCpp/Database.h>
+
 #include <algorithm>
 #include <iterator>
 #include <set>
@@ -143,7 +145,17 @@ TEST(Sweep, DeletesExpiredStoredResultsInSteps) {
   }
   harness.timestamp().cluster_time_ms += base::kStoredResultLifetime_ms;
   (void)harness.apply(Tick{});
-  EXPECT_EQ(harness.sweep_all(), 3U);
+  const auto count_stored_results = [&harness] {
+    EXPECT_TRUE(harness.machine().commit());
+    return SQLite::Database(harness.path()).execAndGet("SELECT count(*) FROM result").getInt();
+  };
+  EXPECT_EQ(count_stored_results(), 25);
+  for (const int remaining : {15, 5, 0}) {
+    ASSERT_TRUE(harness.machine().has_sweep_work());
+    EXPECT_EQ(harness.apply(Sweep{}).verdict, Verdict::done);
+    EXPECT_EQ(count_stored_results(), remaining);
+  }
+  EXPECT_FALSE(harness.machine().has_sweep_work());
 }
 
 TEST(Sweep, NotifiesAPeerOfTwoDeletedAccountsAtSeparatePositions) {

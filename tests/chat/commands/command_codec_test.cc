@@ -287,10 +287,17 @@ TEST(Codec, RejectsMalformedCommandsOfFormat7) {
            SubscribePush{key, principal},
            SubscribePush{key, principal, {long_url}},
            SetRateLimits{key, {}, {}, RateLimit{1, 0}},
+           SetRateLimits{key, {}, {}, {}, RateLimit{kMaxRateLimit + 1, 1}},
+       }) {
+    EXPECT_FALSE(check_well_formed(command)) << command.index();
+  }
+}
+
+TEST(Codec, RejectsMalformedCommandsOfFormat8) {
+  for (const Command& command : std::vector<Command>{
            ImportMessage{.key = "key", .sent_at_unix_ms = UINT64_MAX, .body = "body"},
            ImportMessage{.key = "key", .body = "body", .details = ImportedDetails{.reactions = {{""}}}},
            LockForImport{.key = "key"},
-           SetRateLimits{key, {}, {}, {}, RateLimit{kMaxRateLimit + 1, 1}},
        }) {
     EXPECT_FALSE(check_well_formed(command)) << command.index();
   }

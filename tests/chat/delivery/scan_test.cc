@@ -469,6 +469,9 @@ TEST_F(DeliveryQueriesTest, ScanCostsMessagesPlusMembers) {
   }
   EXPECT_EQ(scan_new_messages(100), members.size());
   EXPECT_EQ(tracer.statements.size(), statement_count);
+  // Allow 20 times the steps of a scan of 5 messages, plus a fixed number of steps for each member.
+  constexpr std::int64_t kMaxStepsPerMember = 100;
+  EXPECT_LT(tracer.steps, 20 * steps_in_small_room + kMaxStepsPerMember * std::ssize(members));
 }
 
 TEST(DeliveryNotice, MergingKeepsTheNewestMessagesAndCountsEachOnce) {

@@ -200,7 +200,9 @@ class RandomErasure {
     return found;
   }
 
-  // Dumping the state is slow, so only some Sweeps are measured.
+  // Dumping the state is slow, so only some Sweeps are measured. The row budget is approximate, because a
+  // Sweep finishes the step that it has begun and gives deferred changes a minimum share. A measured Sweep
+  // may therefore change or delete up to 1.5 times the budget.
   void checked_sweep() {
     const auto before = one_in(12) ? rows() : std::multiset<std::string>();
     harness_.apply(Sweep{});
@@ -274,7 +276,7 @@ class RandomErasure {
   std::set<RoomId> deleted_rooms_;
 };
 
-TEST(ErasureModel, ErasesExactlyTheSelectedContentWithinTheRowBudget) {
+TEST(ErasureModel, ErasesExactlyTheSelectedContentInBoundedSweeps) {
   const std::uint64_t first = number_from_environment("PARLEY_SEED", 1);
   for (std::uint64_t seed = first; seed < first + number_from_environment("PARLEY_RUNS", 4) && !HasFailure();
        ++seed) {

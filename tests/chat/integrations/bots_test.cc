@@ -255,7 +255,7 @@ TEST_F(Bots, ABotMayWorkWithMessagesAndFiles) {
   expect_done<DeleteFile>(bot_, picture);
 }
 
-TEST_F(Bots, ABotMayRunNoOtherCommand) {
+TEST_F(Bots, ABotMayNotRunTheListedCommandsForPeople) {
   const RoomId open = create_room(bob_, "open");
   const Principal bot = bot_.principal();
   const auto key = [this] { return harness_.new_request_key(); };

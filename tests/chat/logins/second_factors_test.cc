@@ -1,6 +1,7 @@
 // Tests second factors, device logins and the lifetime of sessions in the state machine.
 #include <random>
 #include <set>
+#include <variant>
 
 #include "tests/chat/logins/login_steps.h"
 
@@ -187,7 +188,15 @@ TEST_F(SecondFactors, CrashesAndDuplicatedEntriesNeverLetACodeWorkTwice) {
       steps.pass_time(kLoginWindow_ms / 2);
       ASSERT_TRUE(harness.machine().commit());
     } else if (action < 5) {
-      harness.apply_again(2 + random() % (harness.position().value() - 1));
+      const std::size_t entry = 2 + random() % (harness.position().value() - 1);
+      const CommandResult original = harness.results().at(entry - 1);
+      const CommandResult duplicate = harness.apply_again(entry);
+      if (std::holds_alternative<CompleteLogin>(decode_command(harness.log().back().command).value())) {
+        // The duplicate must get the stored result, so that its code is not checked a second time.
+        EXPECT_TRUE(duplicate.is_retry) << "entry " << entry;
+        EXPECT_EQ(duplicate.verdict, original.verdict) << "entry " << entry;
+        EXPECT_EQ(duplicate.position, original.position) << "entry " << entry;
+      }
     } else if (action < 10) {
       tickets.push_back(steps.ticket_for(bob));
     } else if (steps.complete(tickets.at(tickets.size() - 1 - random() % 3 % tickets.size()), app, step) ==

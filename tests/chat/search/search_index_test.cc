@@ -253,7 +253,7 @@ TEST_F(SearchIndexTest, FindsRepliesThatAppearOnlyInAThread) {
   EXPECT_THAT(find("answer"), ElementsAre(reply.message.id));
 }
 
-TEST_F(SearchIndexTest, RebuildsAnIndexOfThePreviousVersion) {
+TEST_F(SearchIndexTest, RebuildsAnIndexOfVersion3) {
   const MessageId id = post("mon cœur");
   const std::string applied = std::to_string(harness_.position().value());
   SQLite::Database(file_, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE)
