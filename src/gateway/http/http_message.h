@@ -30,10 +30,10 @@ struct Request {
   std::string body;
   HttpVersion version = HttpVersion::http_1_1;
   bool keep_alive = true;
-  // Set if the request had to wait for the node to start. The request's timeout then counts from this time.
+  // The time at which the request began to wait for the node to start. Unset if the request did not wait.
   std::optional<std::chrono::steady_clock::time_point> queued_at;
 
-  // Returns the time at which a timeout in the request's headers expires.
+  // Returns the time at which `timeout` expires. It counts from `queued_at` if that is set, or else from now.
   [[nodiscard]] std::chrono::steady_clock::time_point deadline_after(
       std::chrono::steady_clock::duration timeout) const {
     return queued_at.value_or(std::chrono::steady_clock::now()) + timeout;

@@ -27,7 +27,8 @@ class PeerQueue {
       : max_messages_(options.max_queued_messages), max_size_bytes_(options.max_queued_size_bytes) {}
 
   // Appends a message to the queue. Returns false, and drops the message, if the link is down or the queue is
-  // full. Bulk messages have a lower limit (kMaxQueuedBulkBytes in peer_link.cc).
+  // full. Large messages that carry file data, forwarded calls or their replies share a lower limit
+  // (kMaxQueuedBulkBytes in peer_link.cc).
   [[nodiscard]] bool push(node::PeerMessage message);
   // Returns true if messages are waiting and the caller must wake the network thread. After that, returns
   // false until take_frame() has found the queue empty.

@@ -139,8 +139,8 @@ void PeerTransport::start(node::Hello hello, node::PeerHandler& handler) {
   state_->context.loop->post([state = state_.get()] { state->peer_port->start(); });
 }
 
-// Closes all peer connections and the peer port. When this returns, every task that was posted to the event
-// loop earlier has run, and so have the tasks that closing the connections has posted.
+// Closes all peer connections and the peer port. When this returns, the event loop has run every task that
+// was posted before this call or while the connections were being closed.
 void PeerTransport::stop() {
   if (std::exchange(state_->stopped, true) || !state_->started) {
     return;

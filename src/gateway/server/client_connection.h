@@ -34,7 +34,7 @@ class ClientConnection {
   // the requests in progress. Other connections close at once.
   virtual void drain() = 0;
   // Returns true if a timeout has expired, or if other timed work is due, such as sending a PING. The
-  // Listener polls this method, and calls on_timer() to handle the timeout or do that work.
+  // Listener polls this method, and calls on_timer() when the result is true.
   [[nodiscard]] virtual bool is_timer_due(Time now) const = 0;
   virtual void on_timer(Time now) = 0;
 };

@@ -3,8 +3,9 @@
 // The search first enumerates short schedules (schedule_enumeration.h), in the order of length. It then tries
 // random schedules. For each promise, it takes the first 20 random schedules that break that promise, and
 // shortens them (minimization.h). Of two schedules with the same length, the search prefers the one with
-// fewer races (steps whose wait is not kSettlingWait), and then the one with fewer partitions, because such a
-// schedule is easier to explain. The result does not depend on the number of threads. Thread-safe.
+// fewer races and then the one with fewer partitions, because such a schedule is easier to explain. A race is
+// a step after which the schedule does not wait for the cluster to settle. The result does not depend on the
+// number of threads. Thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -2,9 +2,8 @@
 // session and admin rights uses the same read snapshot as the query, so neither the session nor the rights
 // can change between the check and the query.
 //
-// Unless stated otherwise, a function that fails calls CallBase::fail() and does not run the query. That
-// method ends the API call with an error, but may instead forward the call to the leader if this node's state
-// is broken. The functions may be called on any thread. Internal to src/service.
+// Unless stated otherwise, each function handles a failure by passing the error to CallBase::fail(). The
+// query then does not run. The functions may be called on any thread. Internal to src/service.
 #pragma once
 
 #include <functional>

@@ -2,9 +2,8 @@
 // the caller's session, and the state machine checks that session when it applies the command. Most handlers
 // need only write_session_command() or write_admin_command(), at the end of this file.
 //
-// Unless stated otherwise, a function that fails calls CallBase::fail() and does not run its callback. That
-// method ends the API call with an error, but may instead forward the call to the leader if this node's state
-// is broken. The functions may be called on any thread. Internal to src/service.
+// Unless stated otherwise, each function handles a failure by passing the error to CallBase::fail(). The
+// function's callback then does not run. The functions may be called on any thread. Internal to src/service.
 #pragma once
 
 #include <functional>
