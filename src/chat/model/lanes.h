@@ -2,9 +2,9 @@
 //
 // A message in a direct conversation belongs to exactly one lane. Four bits of the lane's number record which
 // of the two accounts sent the message, whether it was read, whether the sender has deleted it from their own
-// view, and whether the recipient has done so. An account's view of the conversation consists of a few whole
-// lanes, merged by id. Listing that view therefore never has to skip deleted rows, and unread messages need
-// no separate index.
+// view, and whether the recipient has done so. From state format 6 on, a fifth bit marks a reply that appears
+// only in its thread. An account's view of the conversation consists of a few whole lanes, merged by id.
+// Listing that view therefore never has to skip deleted rows, and unread messages need no separate index.
 #pragma once
 
 #include <cstdint>

@@ -76,7 +76,8 @@ class FairQueue {
 
   struct Client {
     std::list<Job> jobs;
-    // The thread time that has been charged to this client. The client with the lowest value runs next.
+    // Grows by the thread time of each of this client's jobs. When an idle client gets a job, the value is
+    // raised to at least the queue's virtual time. The client with the lowest value runs next.
     std::chrono::nanoseconds virtual_time{0};
   };
   // An entry in the queue of clients that have a job to run; the smallest entry runs next. It holds the

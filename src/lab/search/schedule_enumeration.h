@@ -22,7 +22,8 @@ namespace parley::lab {
 // - kMaxLinkDelay: the next step begins just after a request has reached its first server.
 inline constexpr std::array kEnumeratedWaits{kSettlingWait, Duration(0), kMaxLinkDelay};
 
-// Calls `visit` for each schedule with `length` steps. All schedules get the same seed.
+// Calls `visit` for each schedule with `length` steps, except those that have no send or have a step without
+// effect. All schedules get the same seed.
 void enumerate_schedules(std::size_t length, std::uint64_t seed, const std::function<void(Schedule)>& visit);
 
 }  // namespace parley::lab
