@@ -27,14 +27,14 @@ void SnapshotInstaller::tick(bool is_bootstrapped, bool may_compact, bool can_le
   receiver_.tick(now);
   try_install_replacement();
   const auto leader = log_.core().leader();
-  // Request a snapshot from the leader if the log cannot repair the state. That can happen even if the log
-  // has never been compacted, because replaying the log can rebuild a missing state but cannot replace an
-  // existing one.
+  // Request a snapshot from the leader if the log cannot repair the state: the state is damaged or diverged,
+  // or it needs entries that were compacted. Even a complete log cannot repair a damaged or diverged state,
+  // because a replay only continues from the existing state file.
   //
-  // Only a compaction point can record the name of the new state file. A log that has never been compacted
-  // has no compaction point, so installing the snapshot must compact that log up to entry 1. The Raft core
-  // can compact only entries that it has delivered for applying, in this process run or an earlier one. So if
-  // the log has never been compacted, the request waits until entry 1 has been delivered.
+  // If the log has never been compacted, wait until the Raft core has delivered entry 1 for applying, in this
+  // process run or an earlier one. The snapshot becomes a new state file, and only a compaction point can
+  // record that file's name. Installing the snapshot must therefore compact the log up to entry 1, and the
+  // core can compact only entries that it has delivered.
   const bool is_uncompacted = log_.core().compaction().index.is_none();
   const bool is_first_entry_delivered =
       progress_.applied.load(std::memory_order_acquire) > 0 || log_.has_delivered_entries();
