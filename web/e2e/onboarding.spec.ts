@@ -13,6 +13,7 @@ import { AdminService } from '../src/gen/parley/v1/on_demand_pb';
 import { Api, kPassword } from './support/api';
 import { audit } from './support/axe';
 import { ChatPage } from './support/chat_page';
+import { ConsoleWatch } from './support/console';
 import { until } from './support/wait';
 
 const press = (within: Page | Locator, name: string | RegExp): Promise<void> =>
@@ -46,8 +47,8 @@ test.afterAll(async () => {
 test('the first visitor sets up the chat, and an invited colleague finds her rooms and people', async ({
   page,
 }) => {
-  const exceptions: Error[] = [];
-  page.on('pageerror', (error) => exceptions.push(error));
+  const consoles = new ConsoleWatch({ wasFaulty: false, isOrigin: (url) => new URL(url).origin === origin });
+  consoles.watch(page.context());
   const chat = new ChatPage(page, origin);
   const dialog = page.getByRole('dialog').last();
 
@@ -127,5 +128,5 @@ test('the first visitor sets up the chat, and an invited colleague finds her roo
     await expect(dialog.getByRole('listitem')).toHaveCount(3);
     await expect(dialog.getByRole('button', { name: /Add people|Archive/ })).toHaveCount(0);
   });
-  expect(exceptions).toEqual([]);
+  expect(consoles.errors(), 'errors on consoles').toEqual([]);
 });

@@ -10,6 +10,7 @@ import { chromium, expect, test, type Browser, type LaunchOptions } from '@playw
 import { freePort } from '../e2e-node/free_port';
 import { kParleyd, NodeProcess } from '../e2e-node/node_process';
 import { ChatPage } from './support/chat_page';
+import { ConsoleWatch } from './support/console';
 import { watchNotifications } from './support/notifications';
 import { until } from './support/wait';
 
@@ -86,6 +87,8 @@ test('at one HTTPS address all features work, and nothing is lost when the servi
   const context = await browser!.newContext({
     permissions: ['clipboard-read', 'clipboard-write', 'notifications'],
   });
+  const consoles = new ConsoleWatch({ wasFaulty: true, isOrigin: (url) => new URL(url).origin === origin });
+  consoles.watch(context);
   const page = await context.newPage();
   const chat = new ChatPage(page, origin);
   const served = await (await page.goto(origin))?.serverAddr();
@@ -107,6 +110,7 @@ test('at one HTTPS address all features work, and nothing is lost when the servi
   await test.step('a message notifies, a click leads to it, and reading closes it', async () => {
     const shown = await watchNotifications(page);
     const ben = new ChatPage(await browser!.newPage(), origin);
+    consoles.watch(ben.page.context());
     await ben.visit();
     await ben.register('ben');
     await ben.expectLive();
@@ -150,4 +154,5 @@ test('at one HTTPS address all features work, and nothing is lost when the servi
   await chat.expectLive();
   await chat.expectBodies(['before', 'meanwhile']);
   await expect(chat.composer).toHaveValue('a draft');
+  expect(consoles.errors(), 'errors on consoles').toEqual([]);
 });

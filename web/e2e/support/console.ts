@@ -5,14 +5,18 @@
 // - 503 and 504, which a busy machine can cause at any time, and which the web app retries.
 import type { BrowserContext, ConsoleMessage } from '@playwright/test';
 
-import type { Cluster } from './cluster';
-
 const kNetworkError = /^Failed to load resource: net::ERR_[A-Z_]+$/;
 const kUnavailable = /^Failed to load resource: the server responded with a status of 50[34] \(.*\)$/;
 const kRefused = /^Failed to load resource: the server responded with a status of (4\d\d) \(.*\)$/;
 
 // Chromium logs this for plain HTTP, where it ignores the header.
 const kIgnoredHeaderWarning = /^The Cross-Origin-Opener-Policy header has been ignored/;
+
+// What the watch needs to know about the nodes of a test.
+export interface WatchedNodes {
+  readonly wasFaulty: boolean; // A node was down or unreachable during the test.
+  isOrigin(url: string): boolean; // Whether `url` points to one of the nodes.
+}
 
 export class ConsoleWatch {
   private readonly found: string[] = [];
@@ -21,7 +25,7 @@ export class ConsoleWatch {
   private readonly proxyOrigins = new Set<string>();
   wasOffline = false;
 
-  constructor(private readonly cluster: Cluster) {}
+  constructor(private readonly cluster: WatchedNodes) {}
 
   watch(context: BrowserContext): void {
     context.on('console', (message) => {
