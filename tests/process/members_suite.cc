@@ -211,6 +211,8 @@ TEST(MembersSuite, SingleSurvivorRecoversClusterAfterMajorityLoss) {
   EXPECT_EQ(cluster.wait_for_leader_among({3}), 3);
   EXPECT_EQ(inbox_of(cluster, {3}, workload.recipient_token()), workload.acknowledged());
   EXPECT_NE(cluster.status(3).value_or(v1::GetStatusResponse()).cluster_id(), old_id);
+  EXPECT_GT(cluster.status(3).value_or(v1::GetStatusResponse()).applied_index(), 1ULL << 32U)
+      << "the new cluster must not reuse the positions of the old one";
   // The other two nodes join the recovered cluster with empty disks and their unchanged command lines.
   cluster.start(1);
   cluster.start(2);

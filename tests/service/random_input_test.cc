@@ -221,6 +221,9 @@ TEST_P(RandomInput, RefusedRequestsChangeNothing) {
     rows = rows_of(api.node);
   }
   EXPECT_GE(10 * counts.decoded, 3 * counts.sent) << "too many inputs fail to decode";
+  // A request without fields has no invalid mutations, but every method refuses bytes that it cannot decode.
+  EXPECT_FALSE(call_any(api, method, "\xff", user));
+  EXPECT_EQ(rows_of(api.node), rows);
   RecordProperty("decoded", counts.decoded);
   RecordProperty("refused", counts.refused);
 }

@@ -216,9 +216,14 @@ TEST(Watch, ShutdownEndsAllStreams) {
   const User alice = api.create_account("alice");
   const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = open(api, v1::WatchRequest(), alice, recorder);
+  const auto status_recorder = std::make_shared<StreamRecorder>();
+  const auto status_handle = open(api, v1::WatchStatusRequest(), alice, status_recorder);
+  ASSERT_TRUE(status_recorder->next<v1::WatchStatusResponse>());
   api.service->begin_shutdown();
-  ASSERT_TRUE(recorder->wait_for_end());
-  EXPECT_EQ(recorder->wait_for_end()->code, base::Code::unavailable);
+  for (const auto& stream : {recorder, status_recorder}) {
+    ASSERT_TRUE(stream->wait_for_end());
+    EXPECT_EQ(stream->wait_for_end()->code, base::Code::unavailable);
+  }
   const auto refused = api.call<v1::GetStatusResponse>(v1::GetStatusRequest(), alice.authorization());
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, base::Code::unavailable);
@@ -242,7 +247,7 @@ TEST(WatchStatus, RepeatsUntilItsSessionEnds) {
   EXPECT_EQ(recorder->wait_for_end()->code, base::Code::unauthenticated);
 }
 
-TEST(WatchStatus, TheIntervalIsBounded) {
+TEST(WatchStatus, RefusesATooShortInterval) {
   Api api;
   const User alice = api.create_account("alice");
   v1::WatchStatusRequest request;
@@ -256,12 +261,14 @@ TEST(WatchStatus, TheIntervalIsBounded) {
 
 TEST(Backup, IsDeniedToNonOperatorsWithAnErrorThatNamesTheMethod) {
   Api api;
-  const auto recorder = std::make_shared<StreamRecorder>();
-  const auto handle = open(api, v1::BackupRequest(), User{}, recorder);
-  const auto end = recorder->wait_for_end();
-  ASSERT_TRUE(end);
-  EXPECT_EQ(end->code, base::Code::permission_denied);
-  EXPECT_NE(end->message.find("Backup"), std::string::npos);
+  for (const User& caller : {User{}, api.create_account("alice")}) {
+    const auto recorder = std::make_shared<StreamRecorder>();
+    const auto handle = open(api, v1::BackupRequest(), caller, recorder);
+    const auto end = recorder->wait_for_end();
+    ASSERT_TRUE(end);
+    EXPECT_EQ(end->code, base::Code::permission_denied);
+    EXPECT_NE(end->message.find("Backup"), std::string::npos);
+  }
 }
 
 }  // namespace

@@ -408,7 +408,7 @@ TEST(Log, SegmentsUseFormat1UntilFirstCompaction) {
 
 // When a snapshot is installed, the entries after it are kept only if the log has the snapshot's last entry
 // with the same term.
-TEST(Log, InstalledSnapshotDropsConflictingEntries) {
+TEST(Log, CompactionToASnapshotDropsConflictingEntries) {
   for (const std::uint64_t term_of_point : {1U, 2U}) {
     sim::FaultyFileSystem disk(1);
     make_data_folder(disk);

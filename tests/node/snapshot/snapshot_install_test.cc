@@ -152,14 +152,22 @@ TEST_F(Snapshots, AllNodesRestartFromCompactedLogsWithoutSnapshots) {
 TEST_F(Snapshots, LostStateIsReplacedBySnapshot) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t victim = cluster_.other_than(leader);
+  const auto restart_without = [&](const std::string& state_file) {
+    cluster_.stop(victim);
+    for (const char* const suffix : {"", "-wal", "-shm"}) {
+      fs::remove(cluster_.folder(victim) + "/" + state_file + suffix);
+    }
+    cluster_.start(victim);
+  };
   send_until_compacted(victim);
-  cluster_.stop(victim);
-  for (const char* const suffix : {"", "-wal", "-shm"}) {
-    fs::remove(cluster_.folder(victim) + "/state.db" + suffix);
-  }
-  cluster_.start(victim);
+  restart_without("state.db");
   expect_messages_at(victim);
-  EXPECT_TRUE(has_installed_snapshot(victim));
+  ASSERT_TRUE(has_installed_snapshot(victim));
+
+  // The node also recovers if it loses a state that came from a snapshot.
+  restart_without("state-2.db");
+  expect_messages_at(victim);
+  EXPECT_TRUE(fs::exists(cluster_.folder(victim) + "/state-3.db"));
 }
 
 // The test flips a bit in every page but the first. Without Parley's page checksums, SQLite would miss most
