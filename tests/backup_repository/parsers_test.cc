@@ -39,7 +39,9 @@ TEST(S3CredentialsFile, AcceptsTheUsualForms) {
         "[backup]\naccess_key = ID\nsecret_key = se/cr+et=\n",
         "export AWS_ACCESS_KEY_ID=\"ID\"\nexport AWS_SECRET_ACCESS_KEY='se/cr+et='\n",
         "Access key ID,Secret access key\r\nID,se/cr+et=\r\n",
-        "Access key ID,Secret access key\nID,se/cr+et=,", "ID:se/cr+et=\n", " ID \nse/cr+et=\n\n"}) {
+        "Access key ID,Secret access key\nID,se/cr+et=,", "Access key ID,Secret access key,\nID,se/cr+et=",
+        "Access key ID,Secret access key,Console login link\nID,se/cr+et=,", "ID:se/cr+et=\n",
+        " ID \nse/cr+et=\n\n"}) {
     EXPECT_TRUE(parse_s3_credentials(text) == (S3Credentials{"ID", "se/cr+et=", ""})) << text;
   }
   for (const char* text : {"", "ID", "aws_access_key_id = ID", "ID:two words",
@@ -53,6 +55,13 @@ TEST(S3CredentialsFile, AcceptsTheCsvOfAnAwsUserWithoutAPassword) {
       "User name,Password,Access key ID,Secret access key,Console login link\r\n"
       "backup,,ID,se/cr+et=,https://signin.example.org/console\r\n");
   EXPECT_TRUE(credentials == (S3Credentials{"ID", "se/cr+et=", ""}));
+}
+
+// With a field missing, the secret would be taken for the id, and the link for the secret.
+TEST(S3CredentialsFile, RefusesACsvRowWithFewerFieldsThanItsHeader) {
+  EXPECT_FALSE(
+      parse_s3_credentials("User name,Password,Access key ID,Secret access key,Console login link\n"
+                           "backup,ID,se/cr+et=,https://signin.example.org/console\n"));
 }
 
 TEST(S3CredentialsFile, AcceptsTheJsonOfTheAwsCommandLine) {

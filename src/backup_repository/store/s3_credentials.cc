@@ -58,27 +58,37 @@ std::map<std::string, S3Credentials> parse_labelled_lines(const std::vector<std:
   return profiles;
 }
 
-// Returns the fields of a CSV line. Empty fields are dropped only at the end of the line, so that each other
-// field stays in its column.
+// Returns the fields of a CSV line, including the empty ones, so that each field stays in its column.
 std::vector<std::string_view> csv_fields(std::string_view line) {
-  while (line.ends_with(',')) {
-    line.remove_suffix(1);
-  }
   return line | std::views::split(',') |
          std::views::transform([](auto field) { return std::string_view(field); }) |
          std::ranges::to<std::vector>();
 }
 
-S3Credentials parse_unlabelled_lines(const std::vector<std::string_view>& lines) {
-  S3Credentials credentials;
-  if (lines.size() == 2 && lines[0].contains(',')) {
-    const auto labels = csv_fields(lines[0]);
-    const auto values = csv_fields(lines[1]);
-    for (std::size_t i = 0; values.size() <= labels.size() && i < values.size(); ++i) {
-      set_credential(credentials, labels[i], values[i]);
+// Returns empty credentials if the two lines have different numbers of fields, because the columns may then
+// be shifted. Surplus commas at the end of a line are ignored.
+S3Credentials parse_csv(std::string_view header, std::string_view row) {
+  auto labels = csv_fields(header);
+  auto values = csv_fields(row);
+  while (labels.size() != values.size()) {
+    auto& longer = labels.size() > values.size() ? labels : values;
+    if (!longer.back().empty()) {
+      return {};
     }
-    return credentials;
+    longer.pop_back();
   }
+  S3Credentials credentials;
+  for (std::size_t i = 0; i < labels.size(); ++i) {
+    set_credential(credentials, labels[i], values[i]);
+  }
+  return credentials;
+}
+
+S3Credentials parse_unlabelled_lines(const std::vector<std::string_view>& lines) {
+  if (lines.size() == 2 && lines[0].contains(',')) {
+    return parse_csv(lines[0], lines[1]);
+  }
+  S3Credentials credentials;
   const auto values = lines.size() == 1 ? split_at(":", lines[0]) : lines;
   if (values.size() == 2) {
     credentials = {without_quotes(values[0]), without_quotes(values[1]), {}};
