@@ -111,7 +111,7 @@ TEST(ScriptedCluster, QuietCommandStillReportsAViolation) {
         "campaign 1"}) {
     ASSERT_EQ(cluster.run(line), "") << line;
   }
-  EXPECT_EQ(cluster.run("stabilize quiet=1"), "  BROKEN: two entries were committed at one index\n");
+  EXPECT_EQ(cluster.run("stabilize quiet=1"), "BROKEN: two entries were committed at one index\n");
 }
 
 }  // namespace

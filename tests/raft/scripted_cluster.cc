@@ -19,20 +19,6 @@
 #include "raft/internal/core_state.h"
 
 namespace parley::raft::testing {
-namespace {
-
-// Returns the lines of a command's output that report a violated invariant.
-std::string violations_in(const std::string& printed) {
-  std::string violations;
-  for (const std::string& line : split(printed, '\n')) {
-    if (line.contains("BROKEN")) {
-      violations += line + "\n";
-    }
-  }
-  return violations;
-}
-
-}  // namespace
 
 const std::map<std::string, ScriptedCluster::Handler>& ScriptedCluster::handlers() {
   static const std::map<std::string, Handler> kHandlers = {
@@ -83,7 +69,7 @@ std::string ScriptedCluster::run(const std::string& line) {
     throw std::invalid_argument("no such command: " + command.name);
   }
   const std::string printed = (this->*handler->second)(command);
-  return (command.has("quiet") ? violations_in(printed) : printed) + check_invariants();
+  return (command.has("quiet") ? "" : printed) + std::exchange(violations_, "") + check_invariants();
 }
 
 ScriptNode& ScriptedCluster::node(const std::string& word) {
@@ -336,10 +322,12 @@ std::string ScriptedCluster::install(const Command& command) {
   }
   SnapshotWanted wanted = *std::exchange(installing.snapshot, std::nullopt);
   if (wanted.point.founding != bootstrap_record_) {
-    return "BROKEN: the snapshot offer lacks the bootstrap record\n";
+    violations_ += "BROKEN: the snapshot offer lacks the bootstrap record\n";
+    return "";
   }
   if (!wanted.point.state_file.empty()) {
-    return "BROKEN: the snapshot offer names another node's state file\n";
+    violations_ += "BROKEN: the snapshot offer names another node's state file\n";
+    return "";
   }
   if (command.has("as_of")) {
     const Core& source = core(std::to_string(wanted.from.id.value()));
@@ -413,7 +401,7 @@ std::string ScriptedCluster::take_output(ScriptNode& from) {
     printed += "  committed " + describe(entry) + "\n";
     const auto [known, is_new] = committed_.emplace(entry.index, entry);
     if (!is_new && known->second != entry) {
-      printed += "  BROKEN: two entries were committed at one index\n";
+      violations_ += "BROKEN: two entries were committed at one index\n";
     }
     from.applied.push_back(entry);
   }
@@ -424,7 +412,7 @@ std::string ScriptedCluster::take_output(ScriptNode& from) {
   for (const ReadReady& read : output.reads) {
     const Index acknowledged = reads_[{describe(from.config.self).substr(1), read.read_id}];
     if (read.index && *read.index < acknowledged) {
-      printed += "  BROKEN: a stale read\n";
+      violations_ += "BROKEN: a stale read\n";
     }
     printed += read.index ? fmt::format("  read {} at {}\n", read.read_id, read.index->value())
                           : fmt::format("  read {} failed\n", read.read_id);
@@ -626,7 +614,8 @@ std::string ScriptedCluster::stabilize(const Command& command) {
       return printed.empty() ? "nothing\n" : printed;
     }
   }
-  return printed + "BROKEN: it never comes to rest\n";
+  violations_ += "BROKEN: it never comes to rest\n";
+  return printed;
 }
 
 // ---- Commands that print state ----

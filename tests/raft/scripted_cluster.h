@@ -98,6 +98,8 @@ class ScriptedCluster {
   // A linearizable read must reach at least this index.
   std::map<std::pair<std::string, std::uint64_t>, Index> reads_;
   std::map<Index, Entry> committed_;  // Every entry that any node has delivered as committed.
+  // The violations that the current command has found. run() reports them even if the command is quiet.
+  std::string violations_;
 };
 
 }  // namespace parley::raft::testing
