@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <future>
 #include <thread>
 
 namespace parley::base {
@@ -22,12 +23,13 @@ TEST(Parker, WakeBeforeWaitIsRemembered) {
   EXPECT_GE(steady_clock::now(), until);
 }
 
-// This test has no assertion, because wait_until() returns nothing and a time limit would be flaky. No thread
-// calls wake(), so the test fails by hanging if a past deadline is treated as no deadline.
 TEST(Parker, DoesNotWaitForPastDeadline) {
-  Parker parker;
-  parker.wait_until(steady_clock::time_point::min());
-  parker.wait_until(steady_clock::now());
+  for (const auto deadline : {steady_clock::time_point::min(), steady_clock::now()}) {
+    Parker parker;
+    const auto waiting = std::async(std::launch::async, [&] { parker.wait_until(deadline); });
+    EXPECT_EQ(waiting.wait_for(std::chrono::minutes(1)), std::future_status::ready);
+    parker.wake();  // Ends the wait if the deadline did not, so that a failing test does not hang.
+  }
 }
 
 // Two threads wake each other in turn. A single lost wake-up would hang the test.
