@@ -4,8 +4,8 @@
 
 #include <SQLiteCpp/Database.h>
 #include <SQLiteCpp/Statement.h>
+#include <fmt/format.h>
 
-#include <format>
 #include <limits>
 #include <random>
 #include <string>
@@ -193,7 +193,8 @@ TEST(StateHash, CoversTheTablesOfFormat7) {
 }
 
 // Inserts a row into each table of the newest format in turn. The tables come from the schema, so a new table
-// is covered automatically. The table `state` is left out, because the rehash takes its row from memory.
+// is covered automatically. The table `state` is left out, because the state machine hashes its own in-memory
+// copy of that table's single row.
 TEST(StateHash, RehashDetectsAChangeInAnyTable) {
   ChatHarness harness;
   harness.apply(RaiseFormat{kNewestStateFormat});
@@ -213,9 +214,9 @@ TEST(StateHash, RehashDetectsAChangeInAnyTable) {
     const std::string columns = db.execAndGet("SELECT group_concat(name)" + from_columns).getString();
     const std::string values =
         db.execAndGet("SELECT group_concat('CAST(999 AS ' || type || ')')" + from_columns).getString();
-    ASSERT_EQ(db.exec(std::format("INSERT INTO {} ({}) VALUES ({})", table, columns, values)), 1);
+    ASSERT_EQ(db.exec(fmt::format("INSERT INTO {} ({}) VALUES ({})", table, columns, values)), 1);
     EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::differs);
-    ASSERT_EQ(db.exec(std::format("DELETE FROM {} WHERE ({}) = ({})", table, columns, values)), 1);
+    ASSERT_EQ(db.exec(fmt::format("DELETE FROM {} WHERE ({}) = ({})", table, columns, values)), 1);
   }
   EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::agrees);
 }

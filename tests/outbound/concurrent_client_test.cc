@@ -125,8 +125,7 @@ TEST_F(ConcurrentClientTest, ARequestSucceedsWhileTwoHundredOthersHang) {
     hanging.push_back(start(client, request_to(never_accepts), stop.get_token()));
   }
   // The following 30 requests hang after they have connected. The next request to the same server must still
-  // succeed. This test does not check how soon that request starts, so it does not show which requests count
-  // towards the limit of 16 that may be connecting to one server: every request stops counting after 1 s.
+  // succeed. The test does not check how soon that request starts.
   for (int i = 0; i < 30; ++i) {
     hanging.push_back(start(client, request_to(server), stop.get_token()));
     accept_tls();

@@ -47,9 +47,10 @@ Function* next_symbol(const char* name) {
   return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
 }
 
-// Reads the unshifted clock. On x86-64 it uses a direct system call, because a sanitizer's allocator calls
-// clock_gettime() while it holds its own lock, even for the process's first allocation. Looking up the
-// original clock_gettime() with dlsym() could then deadlock, because dlsym() allocates memory too.
+// Returns the clock's real time, without the shift that this library applies. On x86-64 the function makes a
+// direct system call, because a sanitizer's allocator calls clock_gettime() while it holds its own lock, even
+// for the process's first allocation. Looking up the original clock_gettime() with dlsym() could then
+// deadlock, because dlsym() allocates memory too.
 int kernel_clock_gettime(clockid_t clock, timespec* time) {
 #ifdef __x86_64__
   long code = SYS_clock_gettime;

@@ -296,9 +296,9 @@ int count_conversations_of(const Cluster& cluster, const std::string& token) {
   return page ? page->conversations_size() : -1;
 }
 
-// Counts the `sends` that lie between the first `steps` other log entries after position `deleted_at`. A
-// sweep of at least `steps` steps cannot end before the last of those entries, so no send after the sweep
-// counts.
+// Counts the `sends` that were committed during the sweep that follows position `deleted_at`. The test cannot
+// see which log entries are steps of the sweep, so every entry that is not a send counts as a step. The sweep
+// has at least `steps` steps, so counting stops at step number `steps`.
 std::uint64_t count_sends_between_steps(const std::vector<MessageRecord>& sends, std::uint64_t deleted_at,
                                         int steps) {
   std::uint64_t count = 0;

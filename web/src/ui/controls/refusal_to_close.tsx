@@ -4,19 +4,18 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import { kWriteActionTimeout_ms } from '../../model/contract/common';
 import { useKeepDialogOpen } from './dialog';
 
-// The longest time for which a dialog refuses to close. The limit is needed because an action can also wait for
-// something without a timeout, such as a passkey prompt.
-const kMaxRefusal_ms = kWriteActionTimeout_ms;
-
-// While `isBusy` is true, keeps the surrounding dialog open, for at most kMaxRefusal_ms after the first attempt to
-// close it. The caller must render `refusalNotice`, which explains the refusal. While `refuse` is defined, a Cancel
-// button must call it instead of closing the dialog.
+// While `isBusy` is true, keeps the surrounding dialog open, for at most kWriteActionTimeout_ms after the first attempt
+// to close it. The limit is needed because an action can also wait for something without a timeout, such as a passkey
+// prompt.
+//
+// The caller must render `refusalNotice`, which explains the refusal. While `refuse` is defined, a Cancel button must
+// call it instead of closing the dialog.
 export function useRefusalToClose(isBusy: boolean) {
   const [phase, setPhase] = useState<'not_asked' | 'refusing' | 'expired'>('not_asked');
   useLayoutEffect(() => {
     if (!isBusy) setPhase('not_asked');
     if (!isBusy || phase !== 'refusing') return undefined;
-    const timer = setTimeout(() => setPhase('expired'), kMaxRefusal_ms);
+    const timer = setTimeout(() => setPhase('expired'), kWriteActionTimeout_ms);
     return () => clearTimeout(timer);
   }, [isBusy, phase]);
   const refuse = isBusy && phase !== 'expired' ? () => setPhase('refusing') : undefined;
